@@ -326,7 +326,7 @@ pub fn leading_date(text: &str) -> Option<(String, bool)> {
 /// Returns an error if the text is not a time with an optional offset. This catches input that ISO 8601 would
 /// accept after a date, such as `1930` or `20:00+12`.
 #[must_use]
-pub fn invalid_time_error(text: &str) -> Option<ParseDateTimeError> {
+pub(crate) fn invalid_time_error(text: &str) -> Option<ParseDateTimeError> {
     informal_time_to_iso(&normalize_to_ascii(text), DateTimeConventions::default())
         .err()
         .filter(|unclear| matches!(unclear, ParseDateTimeError::NoTime(_)))

@@ -22,7 +22,7 @@ use crate::extract::ETag;
 use crate::responses::precompressed::CachedBody;
 
 /// Minimum number of seats of a large hall.
-pub const LARGE_HALL_SEATS_MIN: usize = 5_000;
+pub(crate) const LARGE_HALL_SEATS_MIN: usize = 5_000;
 /// Maximum age of a large hall's cached map.
 const LARGE_HALL_TTL: Duration = Duration::from_millis(500);
 const TEMPLATE_BYTES_MAX: u64 = 64 << 20;

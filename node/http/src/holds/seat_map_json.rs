@@ -263,7 +263,7 @@ pub fn encode_packed_snapshot_event(now: &Availability) -> Bytes {
 }
 
 /// Returns Base64 of two bits per seat, starting with the lowest bits of the first byte.
-pub fn pack_statuses(statuses: &[SeatStatus]) -> String {
+pub(crate) fn pack_statuses(statuses: &[SeatStatus]) -> String {
     let pack =
         |four: &[SeatStatus]| four.iter().rev().fold(0_u8, |byte, status| (byte << 2) | (*status as u8));
     data_encoding::BASE64.encode(&statuses.chunks(4).map(pack).collect::<Vec<u8>>())

@@ -152,7 +152,7 @@ impl EncodedStatus {
 }
 
 /// Encodes [`StatusBody::seat_runs`].
-pub fn encode_runs(statuses: &[SeatStatus]) -> String {
+pub(crate) fn encode_runs(statuses: &[SeatStatus]) -> String {
     let mut bytes = Vec::new();
     for run in statuses.chunk_by(|one, next| one == next) {
         let mut number = (run.len() << 2) | usize::from(run[0] as u8);

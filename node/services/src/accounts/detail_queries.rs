@@ -82,7 +82,7 @@ impl IndexQuery for AccountDetailsQuery {
 
 /// Returns the details that an account with this name and confirmed e-mail address may export, as `entries`.
 #[compile_once]
-pub async fn account_details(
+pub(crate) async fn account_details(
     replica: &Replica,
     selection: &Selection,
     email: String,

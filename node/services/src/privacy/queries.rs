@@ -47,7 +47,11 @@ impl ReadQuery for RetainedDataQuery {
 ///
 /// # Errors
 /// If storage fails.
-pub fn retained_in(replica: &Replica, state: &Snapshot, orders: &[Order]) -> Result<RetainedData, Failure> {
+pub(crate) fn retained_in(
+    replica: &Replica,
+    state: &Snapshot,
+    orders: &[Order],
+) -> Result<RetainedData, Failure> {
     let ledger = state.ledger()?;
     let mut retained = RetainedData::default();
     for order in orders {

@@ -234,7 +234,7 @@ pub fn parse_endpoint_id(id: &str) -> Result<EndpointId, Problem> {
 ///
 /// # Errors
 /// `not-found` if it does not.
-pub fn require_enabled(node: &dyn NodeServices) -> Result<(), Problem> {
+pub(crate) fn require_enabled(node: &dyn NodeServices) -> Result<(), Problem> {
     let destinations = allowed_destinations(node.settings().cluster.webhooks.receivers);
     destinations
         .map(drop)

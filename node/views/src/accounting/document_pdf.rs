@@ -29,7 +29,7 @@ pub async fn render_with_details(
 }
 
 /// Renders documents into one file, whose title is in the language of the first.
-pub async fn render_joined(
+pub(crate) async fn render_joined(
     documents: &[(Document, Option<DocumentDetails>)],
     is_test: bool,
 ) -> Result<Vec<u8>, Problem> {
@@ -75,7 +75,7 @@ pub(crate) fn shift_to_local_ms(at_ms: u64, utc_offset_s: i32) -> u64 {
 }
 
 /// Renders a document as a PDF response that the browser shows inline and does not cache.
-pub async fn document_response(
+pub(crate) async fn document_response(
     document: &Document,
     details: Option<&DocumentDetails>,
     is_test: bool,

@@ -25,7 +25,7 @@ pub fn enrollment_url(app: &App, secret: &TotpSecret, email: &EmailAddress) -> S
 
 /// Returns the translation key of a notice's subject line.
 #[must_use]
-pub const fn notice_title_key(notice: SecondFactorNotice) -> &'static str {
+pub(crate) const fn notice_title_key(notice: SecondFactorNotice) -> &'static str {
     match notice {
         SecondFactorNotice::Enabled => "two-factor-email-enabled",
         SecondFactorNotice::Disabled => "two-factor-email-disabled",

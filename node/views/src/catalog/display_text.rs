@@ -45,7 +45,7 @@ pub fn format_line_item(texts: Texts, hall: &HallMap, sale: &TermsOfSale, priced
 
 /// Returns the warning for the tickets and e-mails of an order that going live will delete. Imported orders stay.
 #[must_use]
-pub fn test_sale_notice(app: &marquee_http::App, texts: Texts, order: &Order) -> Option<String> {
+pub(crate) fn test_sale_notice(app: &marquee_http::App, texts: Texts, order: &Order) -> Option<String> {
     let is_test = app.is_test_mode() && !order.is_imported();
     is_test.then(|| texts.t("test-mode-sale").into_owned())
 }
@@ -70,7 +70,7 @@ pub(crate) fn format_legal_details(texts: Texts, brand: &Brand) -> String {
 
 /// Formats the legal seller's name and details on one line.
 #[must_use]
-pub fn format_legal_seller(texts: Texts, seller: &LegalSeller) -> String {
+pub(crate) fn format_legal_seller(texts: Texts, seller: &LegalSeller) -> String {
     let mut parts = vec![texts.with2("labeled-value", "label", texts.t("seller"), "value", &seller.name)];
     parts.extend(seller.street_address.lines().map(str::to_owned));
     if !seller.tax_number.is_empty() {

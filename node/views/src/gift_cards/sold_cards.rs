@@ -101,7 +101,7 @@ pub fn pass_terms(texts: Texts, per_performance: u16, covered_price: Option<Stri
 /// # Errors
 /// If the venue's leader does not respond, or rendering fails.
 #[compile_once]
-pub async fn render_sold_cards(
+pub(crate) async fn render_sold_cards(
     app: &App,
     order: &Order,
     caller: &CallerCredentials,

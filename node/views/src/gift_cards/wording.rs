@@ -16,7 +16,7 @@ pub fn card_label(texts: Texts, suffix: &str, visits: usize) -> String {
 
 /// States the amount or the visits that return to the card that paid them.
 #[must_use]
-pub fn describe_card_refund(
+pub(crate) fn describe_card_refund(
     texts: Texts,
     purchase: &Purchase,
     refund: &CardRefund,

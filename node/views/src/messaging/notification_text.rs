@@ -282,7 +282,11 @@ pub fn describe_device(texts: Texts, agent: &UserAgent) -> String {
 
 /// Describes a venue change to a ticket holder, with one paragraph for each changed detail.
 #[must_use]
-pub fn describe_venue_change(texts: Texts, showing: &PerformanceDetails, change: VenueChange) -> Vec<String> {
+pub(crate) fn describe_venue_change(
+    texts: Texts,
+    showing: &PerformanceDetails,
+    change: VenueChange,
+) -> Vec<String> {
     let address = change
         .street_address
         .then(|| texts.with("letter-venue-address", "address", format_street_address(&showing.venue.facts)));
@@ -295,7 +299,7 @@ pub fn describe_venue_change(texts: Texts, showing: &PerformanceDetails, change:
 
 /// Returns the key of the title of an organizer's refund alert. The text takes the argument `title`.
 #[must_use]
-pub const fn refund_alert_title_key(alert: RefundAlert) -> &'static str {
+pub(crate) const fn refund_alert_title_key(alert: RefundAlert) -> &'static str {
     match alert {
         RefundAlert::Failed(_) => "letter-alert-failed",
         RefundAlert::TicketsStillValid => "letter-alert-still-valid",
@@ -304,7 +308,7 @@ pub const fn refund_alert_title_key(alert: RefundAlert) -> &'static str {
 
 /// Returns a notice's machine-readable type and the key of its title. The text takes the argument `title`.
 #[must_use]
-pub fn kind_and_title_key(
+pub(crate) fn kind_and_title_key(
     notice: OrderNotice,
     showing: Option<&PerformanceDetails>,
 ) -> (&'static str, &'static str) {
@@ -350,7 +354,7 @@ fn format_time_and_venue(app: &App, texts: Texts, showing: &PerformanceDetails) 
 
 /// Renders one performance for a follower notification. Returns `None` if it is cancelled or unknown.
 #[must_use]
-pub fn render_performance_line(
+pub(crate) fn render_performance_line(
     app: &App,
     texts: Texts,
     performance: PerformanceId,

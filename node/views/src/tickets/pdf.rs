@@ -116,7 +116,7 @@ pub fn pdf_response(brand: &Branding, bytes: Vec<u8>) -> Response {
 }
 
 /// Returns a PDF that the browser shows inline and does not cache. `name` is not escaped, so it must have no quotes.
-pub fn named_pdf_response(name: &str, bytes: Vec<u8>) -> Response {
+pub(crate) fn named_pdf_response(name: &str, bytes: Vec<u8>) -> Response {
     let disposition = format!("inline; filename=\"{name}\"");
     let headers = [
         (header::CONTENT_TYPE, "application/pdf"),
@@ -130,7 +130,7 @@ pub fn named_pdf_response(name: &str, bytes: Vec<u8>) -> Response {
 ///
 /// # Errors
 /// If rendering fails.
-pub async fn render_orders_on_local_paper(
+pub(crate) async fn render_orders_on_local_paper(
     app: &App,
     orders: &[Order],
     only: Option<u8>,

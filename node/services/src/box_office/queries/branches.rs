@@ -62,7 +62,7 @@ pub fn grant_fingerprint(terms: &Terms, codes: &[PromoCode]) -> [u8; 8] {
 /// Returns the time at which an allotment must be returned, in Unix milliseconds. Without `back_ms_before`, the
 /// result holds only if the end is unknown; see [`Terms::default_closing_ms`].
 #[must_use]
-pub fn return_deadline_ms(starts_at_ms: u64, back_ms_before: Option<u64>) -> u64 {
+pub(crate) fn return_deadline_ms(starts_at_ms: u64, back_ms_before: Option<u64>) -> u64 {
     back_ms_before.map_or(starts_at_ms.saturating_add(LATE_SALE_WINDOW_MS), |before_ms| {
         starts_at_ms.saturating_sub(before_ms)
     })

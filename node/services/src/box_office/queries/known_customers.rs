@@ -47,7 +47,7 @@ pub struct Suggestion {
 ///
 /// # Errors
 /// If reading the state fails.
-pub fn suggest_customers(
+pub(crate) fn suggest_customers(
     state: &Snapshot,
     seller: OrganizationId,
     venue: u32,

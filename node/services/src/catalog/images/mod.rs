@@ -24,7 +24,7 @@ use crate::catalog::WriteError;
 pub const RETRY_AFTER: std::time::Duration = std::time::Duration::from_secs(5);
 
 /// The maximum number of downloads that a node buffers in memory. The budget for request bodies bounds uploads.
-pub const MAX_CONCURRENT_UPLOADS: usize = 4;
+pub(crate) const MAX_CONCURRENT_UPLOADS: usize = 4;
 /// The `Accept` header for downloads, by which image servers choose the format.
 const ACCEPT_HEADER: &str = "image/jpeg, image/png, image/webp, image/gif, */*;q=0.1";
 

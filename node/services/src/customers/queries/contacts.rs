@@ -242,7 +242,7 @@ pub async fn customer_records(
 
 /// Returns the records of one person at all selected venues.
 #[compile_once]
-pub async fn person_records(
+pub(crate) async fn person_records(
     replica: &Replica,
     selection: &Selection,
     query: PersonQuery,

@@ -155,7 +155,7 @@ impl ReadQuery for FindPersonQuery {
 /// # Errors
 /// If the leader does not respond, and this node has no replica of the venue.
 #[compile_once]
-pub async fn find_person(replica: &Replica, query: FindPersonQuery) -> Result<PersonLookup, Failure> {
+pub(crate) async fn find_person(replica: &Replica, query: FindPersonQuery) -> Result<PersonLookup, Failure> {
     let partition = Partition::Venue(query.venue());
     let request = replica.context().query_owner(replica.id(), partition, query);
     if replica.replica_for(partition).is_none() {

@@ -171,7 +171,7 @@ pub fn has_purchase_record(order: &Order) -> bool {
 ///
 /// # Errors
 /// If storage fails.
-pub fn read_attendances(
+pub(crate) fn read_attendances(
     ledger: &Reader<'_>,
     order: &Order,
 ) -> Result<Vec<(TicketId, TicketAttendance)>, Failure> {

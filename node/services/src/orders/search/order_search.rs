@@ -30,7 +30,7 @@ const SCANNED_PERFORMANCE_ORDERS_MAX: usize = 1_000;
 pub type OrderCursor = (PerformanceId, OrderId);
 
 /// The cursor value that starts a search at a performance's first order.
-pub const START_CURSOR: OrderId = OrderId(0);
+pub(crate) const START_CURSOR: OrderId = OrderId(0);
 
 /// An order search request.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -67,7 +67,7 @@ pub fn search_orders(ledger: &Reader<'_>, query: &OrderSearchQuery) -> Result<Or
 ///
 /// # Errors
 /// If reading the state fails.
-pub fn needs_scan(
+pub(crate) fn needs_scan(
     index: &SalesIndex,
     ledger: &Reader<'_>,
     performance: PerformanceId,
@@ -98,7 +98,7 @@ pub type IndexedMatches = BTreeMap<PerformanceId, BTreeSet<OrderId>>;
 ///
 /// # Errors
 /// If reading the state fails.
-pub fn indexed_matches(
+pub(crate) fn indexed_matches(
     index: &SalesIndex,
     venue: u32,
     text: &str,
@@ -135,7 +135,7 @@ pub fn search_orders_with(
 ///
 /// # Errors
 /// If reading the state fails.
-pub fn search_purchases<R: Ord>(
+pub(crate) fn search_purchases<R: Ord>(
     ledger: &Reader<'_>,
     query: &OrderSearchQuery,
     indexed: &IndexedMatches,

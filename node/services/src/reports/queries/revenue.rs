@@ -163,7 +163,7 @@ pub fn for_each_order(
 ///
 /// # Errors
 /// If a read fails.
-pub fn try_for_each_order(
+pub(crate) fn try_for_each_order(
     ledger: &Reader<'_>,
     performance: PerformanceId,
     mut callback: impl FnMut(&Order) -> Result<(), FatalError>,
