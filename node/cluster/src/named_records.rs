@@ -25,7 +25,8 @@ remote_query!(NamedRecord(NamedRecordQuery));
 impl ReadQuery for NamedRecordQuery {
     type Answer = NamedRecord;
 
-    const CONFINED_ACCESS: ConfinedAccess<Self> = Some(|query, _sender| query.0 == standalone_brand::RECORD_NAME);
+    const CONFINED_ACCESS: ConfinedAccess<Self> =
+        Some(|query, _sender| query.0 == standalone_brand::RECORD_NAME);
 
     fn read(self, _replica: &Replica, state: &Snapshot) -> Result<Self::Answer, Failure> {
         Ok(state.directory().named_record(&self.0)?)

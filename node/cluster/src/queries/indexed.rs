@@ -152,14 +152,18 @@ impl Replica {
         let requests = queries.into_iter().map(|query| (query.sold(), query.to_request())).collect();
         let mut answers = Vec::new();
         for (venues, reply) in self.send_to_leaders(requests).await {
-            let answer = reply.and_then(|(group, reply)| self.context().trusted_answer::<Q>(group, &reply).ok());
+            let answer =
+                reply.and_then(|(group, reply)| self.context().trusted_answer::<Q>(group, &reply).ok());
             answers.push((venues, answer));
         }
         answers
     }
 
     #[compile_once]
-    async fn send_to_leaders(&self, requests: Vec<(Vec<u32>, RpcRequest)>) -> Vec<(Vec<u32>, Option<(GroupId, Reply)>)> {
+    async fn send_to_leaders(
+        &self,
+        requests: Vec<(Vec<u32>, RpcRequest)>,
+    ) -> Vec<(Vec<u32>, Option<(GroupId, Reply)>)> {
         join_all(requests.into_iter().map(|(venues, request)| async move {
             let reply = self.send_to_leader(&venues, request).await;
             (venues, reply)
@@ -177,6 +181,8 @@ impl Replica {
         } else {
             tokio::time::timeout(REMOTE_TIMEOUT, request).await.ok()?
         };
-        result.inspect_err(|failure| tracing::debug!(?partition, %failure, "a query of the sales index failed")).ok()
+        result
+            .inspect_err(|failure| tracing::debug!(?partition, %failure, "a query of the sales index failed"))
+            .ok()
     }
 }

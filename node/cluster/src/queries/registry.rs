@@ -56,7 +56,12 @@ impl Registration {
     /// Describes the type `Q`.
     #[must_use]
     pub const fn of<Q: RemoteQuery>() -> Self {
-        Self { name: Q::NAME, result_name: Q::RESULT_NAME, has_confined_access: Q::CONFINED_ACCESS.is_some(), decode: decode_as::<Q> }
+        Self {
+            name: Q::NAME,
+            result_name: Q::RESULT_NAME,
+            has_confined_access: Q::CONFINED_ACCESS.is_some(),
+            decode: decode_as::<Q>,
+        }
     }
 
     /// Returns the query types of all crates, in no particular order.

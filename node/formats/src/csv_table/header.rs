@@ -68,7 +68,8 @@ const AMBIGUOUS_START_COLUMN: &str = "termin";
 /// Maximum length of a currency symbol with its country prefix: `CA$`.
 const CURRENCY_SYMBOL_CHARS_MAX: usize = 3;
 /// A table needs only a start column if the import's parameters name the event and the hall.
-pub(super) const HEADER_RULE: HeaderRule = HeaderRule { count_known: count_known_columns, known_min: 1, takes_first: false };
+pub(super) const HEADER_RULE: HeaderRule =
+    HeaderRule { count_known: count_known_columns, known_min: 1, takes_first: false };
 
 /// Returns whether the text has a recognizable header row.
 pub(crate) fn has_header_row(text: &str) -> bool {

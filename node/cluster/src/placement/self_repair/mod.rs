@@ -10,8 +10,8 @@ mod controller;
 mod report;
 pub(crate) mod state;
 
-pub use controller::run_repair_controller;
 pub(crate) use controller::GroupObservation;
 pub(crate) use controller::busy_venues;
+pub use controller::run_repair_controller;
 pub use report::{RepairMessage, RepairReportQuery, fetch_report};
 pub use state::{pin_manual_change, pin_manual_changes, set_paused};

@@ -117,8 +117,10 @@ async fn charge_card(
     terminal: Option<TerminalKind>,
 ) -> Result<CardSettlement, Problem> {
     // The amount and the approval come from one snapshot, so a concurrent approval is not mistaken for a void.
-    let (found, unpaid) = read_ledger(replica, |ledger| Ok((ledger.till_receipt(till, number)?, ledger.till(till)?.unpaid)))?;
-    let (Receipt { currency, .. }, ReceiptAnnotations { card, .. }) = found.ok_or_else(|| Problem::not_found("receipt"))?;
+    let (found, unpaid) =
+        read_ledger(replica, |ledger| Ok((ledger.till_receipt(till, number)?, ledger.till(till)?.unpaid)))?;
+    let (Receipt { currency, .. }, ReceiptAnnotations { card, .. }) =
+        found.ok_or_else(|| Problem::not_found("receipt"))?;
     let due = unpaid.iter().find(|unpaid| unpaid.receipt == number).map(|unpaid| unpaid.amount);
     let Some(amount) = due else {
         return Ok(if card.is_some() { CardSettlement::Approved } else { CardSettlement::Void });

@@ -55,7 +55,7 @@ impl<F: SheetField> Table<F> {
         let rule = HeaderRule {
             count_known: |names| known_fields::<F>(names).len(),
             known_min: F::HEADER_FIELDS_MIN,
- takes_first: true,
+            takes_first: true,
         };
         let reader = TableReader::open(csv.into(), rule, false)
             .map_err(|(line, detail)| format!("line {line}: {detail}"))?;

@@ -112,8 +112,14 @@ impl<'n> Importer<'n> {
         options: &ImportOptions,
     ) -> Result<(Plan<'c>, ImportOutcome), ImportFailure> {
         let context = self.context();
-        let mut plan =
-            Plan::new(checked, self.writer.replica(), context.owner, context.now_ms, self.selling, options.update)?;
+        let mut plan = Plan::new(
+            checked,
+            self.writer.replica(),
+            context.owner,
+            context.now_ms,
+            self.selling,
+            options.update,
+        )?;
         plan.protect_sales(self.sales, &options.confirmed)?;
         plan.check_offers()?;
         if options.draft {
