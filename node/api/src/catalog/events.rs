@@ -59,7 +59,7 @@ pub(crate) fn router(app: &App) -> Routes {
         .api_route(&routes::MOVIE_DELETE, api_handler!(delete_movie))
         .api_route(&routes::MOVIE_DETAILS, api_handler!(read_movie_details))
         .api_route(&routes::MOVIE_PERFORMANCES, api_handler!(list_movie_performances))
-        .with_extension(ListCache::new())
+        .with_extension(ListCache::default())
         .api_route(&routes::EVENTS_BATCH, api_handler!(create_event_batch))
 }
 

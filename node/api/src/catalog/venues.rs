@@ -59,7 +59,7 @@ pub(crate) fn router(app: &App) -> Routes {
         .api_route(&routes::THEATERS, api_handler!(list_theaters))
         .api_route(&routes::THEATER, api_handler!(read_theater))
         .api_route(&routes::THEATER_MOVIES, api_handler!(list_theater_movies))
-        .with_extension(ListCache::new())
+        .with_extension(ListCache::default())
 }
 
 constraints!(VenueForm {

@@ -30,7 +30,7 @@ pub(crate) fn router(app: &App) -> Routes {
     Routes::new(app)
         .api_route(&routes::SEARCH, api_handler!(search))
         .api_route(&routes::SUGGEST, api_handler!(suggest))
-        .with_extension(ListCache::new())
+        .with_extension(ListCache::default())
         .merge(recommendations::router(app))
         .merge(index::router(app))
 }

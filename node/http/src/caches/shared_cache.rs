@@ -54,15 +54,17 @@ pub fn unversioned_response<T: Serialize>(has: &IfNoneMatch, body: &T) -> Result
 #[derive(Clone)]
 pub struct ListCache(Cache<(String, u64, u64), Arc<CachedBody>>);
 
-impl ListCache {
+impl Default for ListCache {
     /// Creates an empty cache, which is bounded by the total size of its lists.
-    pub fn new() -> Self {
+    fn default() -> Self {
         let weigh = |key: &(String, u64, u64), list: &Arc<CachedBody>| {
             u32::try_from(key.0.len() + 256).unwrap_or(u32::MAX).saturating_add(list.cache_weight())
         };
         Self(Cache::builder().weigher(weigh).max_capacity(CACHE_BYTES_MAX).build())
     }
+}
 
+impl ListCache {
     /// Returns the cached list for this URL, calling `make` on a miss.
     pub async fn get_or_build<T: Serialize>(
         &self,
