@@ -49,7 +49,7 @@ pub struct PurchaseRecord {
     pub id: OrderId,
     /// The orders, oldest first.
     pub orders: Vec<Order>,
-    /// The money that arrived and was paid back, by order.
+    /// The money that arrived and was refunded, by order.
     pub payments: Vec<PurchasePayment>,
 }
 

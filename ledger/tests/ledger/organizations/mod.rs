@@ -1,3 +1,3 @@
-//! Tests of the record of who created each member of a box office.
+//! Tests of the stored creator of each box office member.
 
 mod member_creators;
