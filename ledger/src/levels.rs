@@ -234,3 +234,6 @@ pub const FREE_CANCELLATIONS: Level = Level(22);
 /// A venue can be assigned to a box office, and moves there and back as the box office opens and closes. A cutover drops the
 /// charges and refunds whose order did not arrive.
 pub const ASSIGNED_VENUES: Level = Level(22);
+
+/// From this feature level on, a merge keeps the details of both customers, and renames their records.
+pub const COMPLETE_MERGES: Level = Level(23);
