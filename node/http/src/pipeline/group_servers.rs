@@ -292,7 +292,7 @@ pub(crate) async fn handle_as_leader(
         is_shard_moved()
             || (venue != 0
                 && (replica.sells_venue(venue).is_ok_and(|sells| !sells)
-                    || is_venue_elsewhere(replica, venue)))
+                    || is_venue_elsewhere(&server.app, venue)))
     };
     if is_moved() {
         return Err(CommandDisposition::Moved);
@@ -331,12 +331,15 @@ pub(crate) async fn handle_as_leader(
     }
 }
 
-/// Returns whether `replica` belongs to the directory group although another group owns the venue. This
-/// happens because a node that has not loaded the venue placements yet sends all venue requests to the
-/// directory's leader.
-fn is_venue_elsewhere(replica: &Replica, venue: u32) -> bool {
-    let view = replica.context().views.current();
-    replica.id() == DIRECTORY_GROUP && view.group_of_venue(venue) != DIRECTORY_GROUP
+/// Returns whether a request must be retried, because this node's directory has its venue in another group.
+///
+/// - A node that has not loaded the placements yet sends all venue requests to the directory's leader.
+/// - A confined box office can learn of its opening after the sender. Until then, it would submit its commands to the
+///   venue's former group, which rejects them.
+fn is_venue_elsewhere(app: &App, venue: u32) -> bool {
+    let group = app.replica.id();
+    (group == DIRECTORY_GROUP || app.is_confined_box_office())
+        && app.replica.context().views.current().group_of_venue(venue) != group
 }
 
 /// Returns the number of the venue that a request concerns, or 0 for none.

@@ -5,8 +5,10 @@ use std::time::Duration;
 
 use marquee_ledger::{AccountId, OfficeId};
 use marquee_mail::MailCatcher;
+use marquee_replication::GroupId;
 use marquee_state::catalog::Action;
 use marquee_state::catalog::entity::Schedule;
+use marquee_state::directory::{Change, Placement};
 use marquee_state::organizations::MemberRole;
 use serde_json::{Value, json};
 
@@ -171,6 +173,29 @@ async fn a_performance_opens_the_box_office_once_and_an_operator_can_suspend_tha
 
     assert_eq!(cluster.run_cli(1, &["unassign", &venue]).await, ExitCode::SUCCESS);
     assert_eq!(manager.get("cluster/assignments").await["items"], json!([]));
+    cluster.trio.close().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_forwarded_request_waits_until_the_box_office_knows_that_it_is_open() {
+    let cluster = open_cluster().await;
+    let manager = cluster.manager();
+    let venue = cluster.on_sale.venue.partition();
+    let views = &cluster.trio.town.app(3).replica.context().views;
+    cluster.assign().await;
+    manager.add_clerk(cluster.office()).await;
+    manager.begin_shift(cluster.office()).await;
+    cluster.wait_for_state("open").await;
+    wait_until("the box office's directory", || views.current().group_of_venue(venue) == GroupId(3)).await;
+    let placement = views.current().placements()[&venue];
+    views.apply_changes(&[Change::Placement(Placement { group: GroupId(1), ..placement })]);
+    assert_eq!(views.current().group_of_venue(venue), GroupId(1));
+
+    let path = till_path(cluster.office(), "/closing");
+    tokio::join!(manager.post(&path, json!({"counted": 0})), async {
+        tokio::time::sleep(Duration::from_millis(500)).await;
+        views.apply_changes(&[Change::Placement(placement)]);
+    });
     cluster.trio.close().await;
 }
 
