@@ -235,5 +235,13 @@ pub const FREE_CANCELLATIONS: Level = Level(22);
 /// charges and refunds whose order did not arrive.
 pub const ASSIGNED_VENUES: Level = Level(22);
 
+/// From this feature level on, a command reads only a few of the customers who
+/// [share](crate::customers::MAX_SHARING) an e-mail address or a name.
+pub const BOUNDED_SHARING: Level = Level(23);
+
+/// From this feature level on, the person who pays another's renewal keeps their contact details, and the subscriber
+/// gets copies of the notices.
+pub const RENEWAL_PAYERS: Level = Level(23);
+
 /// From this feature level on, a merge keeps the details of both customers, and renames their records.
 pub const COMPLETE_MERGES: Level = Level(23);

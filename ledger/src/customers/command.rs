@@ -73,12 +73,14 @@ pub enum CustomerAction {
     /// Adds an e-mail address by which the customer is recognized, for a merge across venues. No record changes.
     #[stored(since = 22)]
     AddEmail(String),
-    /// Takes over the records and e-mail addresses of another customer. No buyer changes, and nothing is sent.
+    /// Takes over the records and e-mail addresses of another customer. From feature level 23, buyers and
+    /// attendees with the rejected name get the chosen one. Nothing is sent.
     #[stored(since = 22, fields = 2)]
     Merge {
         /// The customer that ends.
         other: CustomerId,
-        /// The fields in which its values win. They also fill the empty fields.
+        /// The fields in which its values win. They also fill the empty fields. To keep both values, correct the
+        /// customer first.
         takes: Vec<CustomerField>,
     },
     /// Moves a record to this customer, with the same person's records of its purchase and subscription.
@@ -93,6 +95,10 @@ pub enum CustomerAction {
         /// See [`Erasure::invoices_before_ms`](crate::privacy::erasure::Erasure::invoices_before_ms).
         invoices_before_ms: u64,
     },
+    /// Gives the customer's name to the buyers and attendees of their records that have this one, which a merge at
+    /// another venue has rejected.
+    #[stored(since = 23)]
+    ReplaceName(String),
 }
 
 /// A field that staff choose in a merge.

@@ -71,6 +71,10 @@ pub struct OrderRows {
     #[stored(since = 22)]
     #[serde(default)]
     pub(crate) customer: Option<Box<Customer>>,
+    /// Apart from `supplement`, like `contact`.
+    #[stored(since = 23)]
+    #[serde(default)]
+    pub(crate) payer_contact: ContactDetails,
 }
 
 impl Reader<'_> {
@@ -91,6 +95,7 @@ impl Reader<'_> {
             answer_changes,
             customer: self.customer_to_adopt(id)?,
             contact: supplement.contact.clone(),
+            payer_contact: supplement.payer_contact.clone(),
             attendees: supplement.attendees.clone(),
             supplement: supplement.for_adoption(),
             campaign: self.order_campaign(id)?.map(Campaign::without_details),

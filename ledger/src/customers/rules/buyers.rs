@@ -54,7 +54,9 @@ impl LedgerEntry<'_> {
             }
         }
         if *was_confirmed {
-            for customer in sole_users_of(old_email, self.customers_at(*venue, old_email, None)?) {
+            for customer in
+                sole_users_of(old_email, self.customers_at(*venue, old_email, None)?.unwrap_or_default())
+            {
                 self.set_email(customer, new_email, "", &[])?;
             }
         }
@@ -147,7 +149,7 @@ impl LedgerEntry<'_> {
         Ok(own)
     }
 
-    fn rewrite_buyer(&mut self, record: CustomerRecord, buyer: Buyer) -> Result<(), FatalError> {
+    pub(super) fn rewrite_buyer(&mut self, record: CustomerRecord, buyer: Buyer) -> Result<(), FatalError> {
         self.note_erased(Erased::Buyer);
         match record {
             CustomerRecord::Order(id) => self.rewrite_order(id, buyer),

@@ -6,6 +6,8 @@ mod contact;
 mod erasure;
 mod links;
 mod marketing;
+mod merging;
+mod payers;
 mod sales;
 
 pub(crate) use self::sales::CustomerEntry;
@@ -13,7 +15,7 @@ use crate::apply::{ApplyError, LedgerEntry};
 use crate::customers::contact_records::CustomerRecord;
 use crate::customers::identity::{CustomerRows, Match};
 use crate::customers::{
-    Customer, CustomerAction, CustomerCommand, CustomerField, CustomerOutcome, CustomerRef, CustomerRefusal,
+    Customer, CustomerAction, CustomerCommand, CustomerOutcome, CustomerRef, CustomerRefusal,
     EMAIL_CODE_ATTEMPTS, EMAIL_CODE_MS, MAX_LISTED_RECORDS, MAX_MERGED, PendingEmail, RecordPerson,
 };
 use crate::ids::{CustomerId, OrderId, OrganizationId};
@@ -78,7 +80,9 @@ impl LedgerEntry<'_> {
         match &command.action {
             CustomerAction::Link | CustomerAction::CancelEmail => {}
             CustomerAction::Correct(input) => input.check()?,
-            CustomerAction::Rename(text) | CustomerAction::AddEmail(text) => check_text(text)?,
+            CustomerAction::Rename(text)
+            | CustomerAction::ReplaceName(text)
+            | CustomerAction::AddEmail(text) => check_text(text)?,
             CustomerAction::SetEmail { email, .. } => check_text(email)?,
             CustomerAction::RequestEmail(request) => {
                 check_text(&request.email)?;
@@ -135,7 +139,12 @@ impl LedgerEntry<'_> {
         match &command.action {
             CustomerAction::Link | CustomerAction::Erase { .. } => {}
             CustomerAction::Correct(input) => customer.contact.enter(input, self.at.now_ms),
-            CustomerAction::Rename(name) => self.rename_customer(&mut customer, name.trim())?,
+            CustomerAction::Rename(name) => {
+                let old_name = customer.name.clone();
+                self.rename_customer(&mut customer, name.trim())?;
+                self.replace_name(&customer, &old_name)?;
+            }
+            CustomerAction::ReplaceName(rejected) => self.replace_name(&customer, rejected)?,
             CustomerAction::RequestEmail(request) => {
                 customer.pending_email = Some(PendingEmail {
                     request: request.clone(),
@@ -167,51 +176,6 @@ impl LedgerEntry<'_> {
         }
         self.save_customer(&customer)?;
         Ok(CustomerOutcome::Saved(id))
-    }
-
-    /// The caller must save the survivor.
-    fn merge_customers(
-        &mut self,
-        survivor: &mut Customer,
-        other: &Customer,
-        takes: &[CustomerField],
-    ) -> Result<(), FatalError> {
-        let now_ms = self.at.now_ms;
-        let mut emails: Vec<String> = survivor.emails().chain(other.emails()).map(str::to_owned).collect();
-        let mut own = self.own_records(survivor)?;
-        own.extend(self.own_records(other)?);
-        if !other.name.is_empty() && (survivor.name.is_empty() || takes.contains(&CustomerField::Name)) {
-            survivor.name.clone_from(&other.name);
-        }
-        if !other.email.is_empty() && (survivor.email.is_empty() || takes.contains(&CustomerField::Email)) {
-            survivor.email.clone_from(&other.email);
-            survivor.language.clone_from(&other.language);
-        }
-        // A record that only the discarded name made an own one must stay so, or an erasure would skip it.
-        own.retain(|person| !survivor.has_name(&person.buyer.name));
-        emails.extend(own.into_iter().map(|person| person.buyer.email));
-        survivor.set_other_emails(emails);
-        for (field, own, theirs) in [
-            (CustomerField::Phone, &mut survivor.contact.phone, &other.contact.phone),
-            (CustomerField::Address, &mut survivor.contact.address, &other.contact.address),
-            (CustomerField::Note, &mut survivor.contact.note, &other.contact.note),
-        ] {
-            if own.text != theirs.text {
-                if own.text.is_empty() || takes.contains(&field) {
-                    own.text.clone_from(&theirs.text);
-                }
-                // The choice must outrank both entries when another history is adopted.
-                own.entered_at_ms = now_ms;
-            }
-        }
-        for record in self.links_of(other.id)? {
-            self.set_link(record, Some(survivor.id))?;
-        }
-        for id in other.merged.iter().chain([&other.id]) {
-            self.mark_former(*id, Some(survivor.id))?;
-            survivor.merged.push(*id);
-        }
-        Ok(())
     }
 }
 

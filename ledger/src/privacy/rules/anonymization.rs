@@ -549,6 +549,7 @@ pub(crate) fn anonymize_discarded(discarded: &mut DiscardedOrder, is_theirs: imp
         order.details = None;
         order.customers.clear();
         rows.contact = ContactDetails::default();
+        rows.payer_contact = ContactDetails::default();
         rows.customer = None;
         hold.iter_mut().for_each(|hold| hold.customers.clear());
     }
@@ -557,6 +558,7 @@ pub(crate) fn anonymize_discarded(discarded: &mut DiscardedOrder, is_theirs: imp
     order.refunds.iter_mut().for_each(|refund| refund.reason.clear());
     note.iter_mut().for_each(|note| note.text.clear());
     rows.contact.note.text.clear();
+    rows.payer_contact.note.text.clear();
     rows.attendees = Attendees::default();
 }
 

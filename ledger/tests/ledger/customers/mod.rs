@@ -3,7 +3,10 @@
 mod changes;
 mod identity;
 mod markers;
+mod merges;
+mod payers;
 mod recovery;
+mod sharing;
 
 use marquee_ledger::box_office::member::ClerkPermissions;
 use marquee_ledger::box_office::till::{

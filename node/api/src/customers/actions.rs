@@ -30,8 +30,8 @@ pub(super) fn router(app: &App) -> Routes {
 struct CustomerMergeForm {
     /// The other customer, named like the path's `id`.
     customer: String,
-    /// The fields in which the other customer's values win: `name`, `email`, `phone`, `address` or `note`. Their values
-    /// also fill the empty fields.
+    /// The fields in which the other customer's values win: `name`, `email` or `address`. Their values also fill the
+    /// empty fields. Phone numbers and notes are joined, and `phone` or `note` puts the other customer's first.
     #[serde(default)]
     take: Vec<String>,
 }
@@ -117,8 +117,9 @@ struct ErasedRenewal {
 
 /// Merge two customers
 ///
-/// For owners and managers. The customer gets the other's bookings, renewals, reservations and e-mail addresses. Nothing
-/// is sent, and each booking keeps its e-mail address. A merge cannot be undone.
+/// For owners and managers. The customer gets the other's bookings, renewals, reservations, e-mail addresses, phone numbers
+/// and note. Buyers and attendees with the rejected name get the chosen one. Nothing is sent, and each booking keeps its
+/// e-mail address. A merge cannot be undone. It fails with `customer-conflict` if the joined note would be too long.
 #[utoipa::path(
     post, operation_id = "merge_customers", path = routes::CUSTOMER_MERGE.path, tag = "organizing",
     params(("id" = String, Path, description = "One of the customer's bookings, or a package's id, a dot and a renewal's id")),

@@ -52,7 +52,12 @@ impl IndexQuery for AccountDetailsQuery {
         let mut found = AccountDetails::default();
         for venue in &selection.venues {
             let own = ledger.customers_of_account(*venue, &self.email, &self.name)?;
-            for customer in ledger.customers_with_email(*venue, &self.email)? {
+            let Some(customers) = ledger.customers_sharing(*venue, &self.email)? else {
+                let scopes = reader.scopes.iter().filter(|scope| scope.venue == *venue);
+                found.shared_at.extend(scopes.map(|scope| Some(scope.seller)));
+                continue;
+            };
+            for customer in customers {
                 if own.contains(&customer) {
                     let record = ledger.any_customer_record(customer.id)?;
                     found.own.extend(record.map(|record| (Some(customer.seller), record, customer.contact)));

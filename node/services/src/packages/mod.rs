@@ -8,6 +8,7 @@ pub mod queries;
 pub mod renewal_notices;
 mod renewals;
 pub mod seat_moves;
+pub mod subscriber_notices;
 mod subscribers;
 
 use std::time::Duration;

@@ -296,7 +296,10 @@ impl Person {
         record: CustomerRecord,
         purchase: u128,
     ) -> Result<Option<(PersonKey, Self)>, Failure> {
-        let Some(person) = ledger.record_person(record)? else { return Ok(None) };
+        let Some(mut person) = ledger.record_person(record)? else { return Ok(None) };
+        if let Some(order) = record.order() {
+            person.copy.merge(&ledger.payer_details(order)?);
+        }
         let id = PersonQuery::of_buyer(ledger, &person)?.customer();
         let key = match id.map(|id| ledger.customer(id)).transpose()?.flatten() {
             Some(customer) => Self::of_customer(customer).0,

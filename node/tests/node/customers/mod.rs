@@ -5,3 +5,6 @@ pub(crate) mod audiences;
 mod contacts;
 mod find_anyone;
 mod list;
+mod merges;
+mod payers;
+mod shared_emails;

@@ -32,7 +32,7 @@ pub(crate) const SUBSCRIBERS: &str = "Name;E-mail;Row;Seat\nAda King;ada@example
 /// Two plays at $45 a seat, as the ids of each event and its performance.
 pub(crate) struct Season<'s> {
     show: &'s SalesFixture,
-    plays: Vec<(String, String)>,
+    pub(crate) plays: Vec<(String, String)>,
 }
 
 impl<'s> Season<'s> {

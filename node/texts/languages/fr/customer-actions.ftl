@@ -14,3 +14,6 @@ confirm-email-find = Recevoir les liens de mes réservations
 email-confirm-customer-words = Le personnel de { $seller } a saisi cette adresse e-mail pour un client. S’il s’agit de vous, ouvrez le lien dans un délai d’une semaine et saisissez le code qui vous a été communiqué.
 email-confirm-customer-action = Saisir le code
 email-confirm-customer-foot = Si vous n’attendiez pas cet e-mail, ignorez-le. Sans le code, cette adresse e-mail ne sera pas utilisée.
+email-subscriber-canceled = Des billets de votre abonnement ont été annulés pour cette date.
+email-subscriber-payer = Une autre personne a payé votre abonnement. Adressez-vous à elle pour les billets et un éventuel remboursement.
+email-subscriber-foot = Vous recevez cet e-mail parce que vous êtes titulaire de l’abonnement.

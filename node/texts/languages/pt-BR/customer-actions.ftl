@@ -15,3 +15,6 @@ confirm-email-find = Receber os links dos meus pedidos
 email-confirm-customer-words = A equipe de { $seller } cadastrou este e-mail para um cliente. Se for você, abra o link em até uma semana e digite o código que recebeu.
 email-confirm-customer-action = Digitar o código
 email-confirm-customer-foot = Se você não esperava este e-mail, ignore-o. Sem o código, este endereço não será usado.
+email-subscriber-canceled = Ingressos da sua assinatura foram cancelados para esta data.
+email-subscriber-payer = Outra pessoa pagou a sua assinatura. Fale com ela sobre os ingressos e um eventual reembolso.
+email-subscriber-foot = Você recebeu este e-mail porque é titular da assinatura.

@@ -233,6 +233,10 @@ impl MessageComposer {
             DirectSubject::RenewalInvitation(package, id) | DirectSubject::RenewalReminder(package, id) => {
                 Box::pin(compose_renewal(&self.0, texts, draft, *package, *id)).await?
             }
+            DirectSubject::SubscriberNotice(order, notice, queued_ms) => {
+                Box::pin(self.compose_subscriber_notice(texts, &draft.to, *order, *notice, *queued_ms))
+                    .await?
+            }
             DirectSubject::LostPaymentRefunded(order, performance, paid) => {
                 Some(self.compose_lost_payment(texts, *order, *performance, *paid))
             }

@@ -30,7 +30,8 @@ pub use self::email_change::{
 pub use self::erasure::{ErasureReview, erase_customer, review_erasure};
 pub use self::export::{CustomerExport, export_customer};
 pub use self::merging::{
-    MERGE_FIELDS, find_other_customers, load_other_customer, merge_customers, move_record, parse_reference,
+    MERGE_FIELDS, find_other_customers, load_other_customer, merge_customers, merged_values, move_record,
+    parse_reference,
 };
 pub use self::search::find_unlisted_customers;
 use super::contacts::{CustomerProfile, NamedCustomer, correct_contact, load_customer};

@@ -140,7 +140,7 @@ impl ReadQuery for FindPersonQuery {
         let query = if self.is_pick {
             PersonQuery::of_pick(&ledger, self.reference)?.filter(PersonQuery::is_linkable)
         } else {
-            Some(PersonQuery::of_record(&ledger, &person)?)
+            Some(PersonQuery::of_page(state, &person)?)
         };
         let Some(query) = query else { return Ok(lookup) };
         let customer = query.customer().map(|id| ledger.customer(id)).transpose()?.flatten();

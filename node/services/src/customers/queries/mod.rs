@@ -8,4 +8,5 @@ pub mod customers;
 pub mod email_records;
 pub mod listed_details;
 pub mod people;
+mod shared_emails;
 pub mod withdrawals;
