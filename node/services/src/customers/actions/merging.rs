@@ -200,8 +200,8 @@ struct Merge<'m> {
     takes: &'m [CustomerField],
     /// In the order of [`MERGE_FIELDS`].
     values: [String; 5],
-    /// Equals the chosen name if both have that.
-    rejected_name: &'m str,
+    /// The one whose name is not chosen, or `other` if the names are equal.
+    rejected: &'m CustomerProfile,
     /// The records that have the rejected name, but the e-mail address of the customer with the chosen one.
     strays: BTreeSet<CustomerRecord>,
     emails: BTreeSet<String>,
@@ -241,40 +241,44 @@ impl<'m> Merge<'m> {
         if emails.len() > MAX_MERGED || venues.iter().any(|venue| merged_at(*venue) >= MAX_MERGED) {
             return Err(CustomerRefusal::TooMany.into());
         }
-        Ok(Self { customer, other, takes, values, rejected_name: &rejected.name, strays, emails, venues })
+        Ok(Self { customer, other, takes, values, rejected, strays, emails, venues })
     }
 
     /// Returns the customer that remains at the venue.
     async fn apply_at(&self, replica: &Replica, venue: u32) -> Result<Option<CustomerId>, Problem> {
         let [name, email, phone, address, note] = &self.values;
-        let mut own = self.customer.link_at(replica, venue).await?;
-        let mut theirs = self.other.link_at(replica, venue).await?;
-        let rejected = if *name == self.customer.name { &mut theirs } else { &mut own };
+        let own = self.customer.link_at(replica, venue).await?;
+        let theirs = self.other.link_at(replica, venue).await?;
+        let mut ids = [own.as_slice(), theirs.as_slice()].concat();
         for record in self.strays.iter().filter(|record| record.partition() == venue) {
             let seller = self.customer.grant.organization;
             let link = CustomerCommand::new(seller, CustomerRef::Record(*record), CustomerAction::Link);
             if let CustomerOutcome::Saved(id) = submit(replica, None, link).await?
-                && !rejected.contains(&id)
+                && !ids.contains(&id)
             {
-                rejected.push(id);
+                ids.push(id);
             }
         }
-        let Some(survivor) = own.iter().chain(&theirs).next().copied() else { return Ok(None) };
+        let Some(survivor) = ids.first().copied() else { return Ok(None) };
         // The joined details come first, so that a failure after the other customer has ended loses none.
         let mut actions = vec![CustomerAction::Correct(ContactInput::filled(phone, address, note))];
         let mut takes = self.takes.to_vec();
         takes.retain(|field| matches!(field, CustomerField::Name | CustomerField::Email));
-        for id in own.iter().chain(&theirs).filter(|id| **id != survivor) {
-            let takes = if own.contains(id) { Vec::new() } else { takes.clone() };
+        for id in ids.iter().filter(|id| **id != survivor) {
+            let takes = if theirs.contains(id) { takes.clone() } else { Vec::new() };
             actions.push(CustomerAction::Merge { other: *id, takes });
         }
         // Venues are joined by name and e-mail address, so one that knows only one of the two must follow.
         if own.is_empty() || theirs.is_empty() {
-            let known = if own.is_empty() { self.other } else { self.customer };
+            let known = match (own.is_empty(), theirs.is_empty()) {
+                (false, _) => self.customer,
+                (true, false) => self.other,
+                (true, true) => self.rejected,
+            };
             if known.name != *name {
                 actions.push(CustomerAction::Rename(name.clone()));
-            } else if self.rejected_name != name && !self.rejected_name.is_empty() {
-                actions.push(CustomerAction::ReplaceName(self.rejected_name.to_owned()));
+            } else if self.rejected.name != *name && !self.rejected.name.is_empty() {
+                actions.push(CustomerAction::ReplaceName(self.rejected.name.clone()));
             }
             // A renewal would get the e-mail address too, which takes a confirmation.
             let is_renewal = |record: &CustomerRecord| {
