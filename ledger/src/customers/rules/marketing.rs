@@ -1,6 +1,7 @@
-//! Withdrawing [marketing consent](crate::customers::marketing).
+//! Passing on and withdrawing [marketing consent](crate::customers::marketing).
 
 use crate::apply::{CommandResult, LedgerEntry};
+use crate::box_office::phone_orders::PaymentLink;
 use crate::command::Outcome;
 use crate::customers::marketing::{EndedConsent, MAX_ENDED_CONSENTS, MarketingChoice};
 use crate::ids::{AccountId, OrderId};
@@ -27,6 +28,16 @@ impl LedgerEntry<'_> {
         if order.choice.marketing.replace(withdrawal).is_none_or(|previous| previous.is_granted) {
             self.add_remark(order, OrderAction::MarketingConsentWithdrawn, cause);
         }
+    }
+
+    /// Gives a phone order the consent that its clerk recorded, unless the buyer gave it again at checkout.
+    pub(crate) fn inherit_link_consent(&mut self, id: OrderId, link: &PaymentLink) -> Result<(), FatalError> {
+        if link.consent_at_ms.is_none() {
+            return Ok(());
+        }
+        let mut order = self.load_linked_order(id)?;
+        order.choice.marketing = order.choice.marketing.or_else(|| link.consent_of(&order.buyer));
+        self.save_order(&mut order)
     }
 
     /// Removes the choice of a buyer whom the order loses. The caller must save the order.

@@ -221,6 +221,7 @@ fn an_invoice_is_erased_once_it_is_paid_and_its_legal_period_has_ended() {
         secret: secret_for("ulla"),
         seller: String::new(),
         options: None,
+        has_marketing_consent: false,
     };
     let tender = Tender::Invoice { to: "ulla".to_owned() };
     let till_transaction = TillTransaction { sale: Some(sale), back: None, tender, expected: None };
