@@ -16,6 +16,7 @@ customer-email-accounts = Buchungen mit einem Konto behalten die E-Mail-Adresse 
 customer-email-send = Link senden und Code anzeigen
 customer-fault-no-mail = Diese Website versendet keine E-Mails. Eine neue E-Mail-Adresse lässt sich daher nicht bestätigen.
 customer-fault-bookings = Wählen Sie nur eigene Buchungen des Kunden, die ohne Konto gemacht wurden.
+customer-fault-account = Keine Buchung würde diese E-Mail-Adresse erhalten. Buchungen mit einem Konto behalten die E-Mail-Adresse des Kontos. Bitten Sie den Kunden, sie in seinem Konto zu ändern.
 customer-pending = Wartet auf Bestätigung
 customer-pending-until = Gültig bis
 customer-pending-words = Nennen Sie dem Kunden diesen Code persönlich, am Telefon oder per Brief. Senden Sie ihn nie an die neue E-Mail-Adresse. Der Kunde gibt ihn auf der Seite ein, auf die unsere E-Mail verweist.
@@ -74,6 +75,7 @@ confirm-email-wrong = { $count ->
 }
 confirm-email-done = Ihre E-Mail-Adresse ist bestätigt
 confirm-email-done-words = E-Mails zu Ihren Buchungen gehen jetzt an diese Adresse. Ihre Tickets und Links bleiben gültig.
+confirm-email-kept = Der Veranstalter hat jetzt diese E-Mail-Adresse. Buchungen mit einem Konto und solche, die das Team nicht ausgewählt hat, behalten die bisherige. Wenn Sie ein Konto haben, ändern Sie die E-Mail-Adresse dort. Ihre Tickets und Links bleiben gültig.
 confirm-email-partial = Einige Ihrer Buchungen konnten nicht geändert werden und haben noch die alte E-Mail-Adresse. Bitten Sie die Kasse um einen neuen Link. Ihre Tickets bleiben gültig.
 confirm-email-find = Links zu meinen Buchungen anfordern
 email-confirm-customer-words = Das Team von { $seller } hat diese E-Mail-Adresse für einen Kunden eingetragen. Wenn Sie das sind, öffnen Sie den Link innerhalb einer Woche und geben Sie den Code ein, den Sie erhalten haben.

@@ -16,6 +16,7 @@ customer-email-accounts = Bookings made with an account keep the account’s e-m
 customer-email-send = Send link and show code
 customer-fault-no-mail = This site sends no e-mail, so a new e-mail address cannot be confirmed.
 customer-fault-bookings = Choose only the customer’s own bookings that were made without an account.
+customer-fault-account = No booking would get this e-mail address. Bookings made with an account keep the account’s e-mail address. Ask the customer to change it in their account.
 customer-pending = Waiting for confirmation
 customer-pending-until = Valid until
 customer-pending-words = Give this code to the customer in person, by phone or by letter. Never e-mail it to the new address. They enter it on the page that our e-mail links to.
@@ -74,6 +75,7 @@ confirm-email-wrong = { $count ->
 }
 confirm-email-done = Your e-mail address is confirmed
 confirm-email-done-words = E-mails about your bookings now go to this address. Your tickets and links stay valid.
+confirm-email-kept = The organizer now has this e-mail address. Bookings made with an account, and any that staff did not select, keep their previous one. If you have an account, change its e-mail address there. Your tickets and links stay valid.
 confirm-email-partial = Some of your bookings could not be updated, and still have the old e-mail address. Ask the box office to send you a new link. Your tickets stay valid.
 confirm-email-find = Get the links to my bookings
 email-confirm-customer-words = The staff of { $seller } entered this e-mail address for a customer. If that is you, open the link within a week and enter the code that they gave you.

@@ -16,6 +16,7 @@ customer-email-accounts = Las reservas hechas con una cuenta conservan la direcc
 customer-email-send = Enviar el enlace y mostrar el código
 customer-fault-no-mail = Este sitio no envía correos, por lo que no se puede confirmar una nueva dirección.
 customer-fault-bookings = Elija solo reservas propias del cliente hechas sin cuenta.
+customer-fault-account = Ninguna reserva recibiría esta dirección de correo. Las reservas hechas con una cuenta conservan la dirección de la cuenta. Pida al cliente que la cambie en su cuenta.
 customer-pending = Pendiente de confirmación
 customer-pending-until = Válido hasta
 customer-pending-words = Facilite este código al cliente en persona, por teléfono o por carta. Nunca lo envíe a la nueva dirección. El cliente lo introduce en la página a la que enlaza nuestro correo.
@@ -74,6 +75,7 @@ confirm-email-wrong = { $count ->
 }
 confirm-email-done = Su dirección de correo está confirmada
 confirm-email-done-words = Los correos sobre sus reservas se envían ahora a esta dirección. Sus entradas y enlaces siguen siendo válidos.
+confirm-email-kept = El organizador ya tiene esta dirección de correo. Las reservas hechas con una cuenta y las que el personal no ha seleccionado conservan la anterior. Si tiene una cuenta, cambie allí la dirección. Sus entradas y enlaces siguen siendo válidos.
 confirm-email-partial = Algunas de sus reservas no se han podido actualizar y conservan la dirección de correo anterior. Pida un nuevo enlace a la taquilla. Sus entradas siguen siendo válidas.
 confirm-email-find = Recibir los enlaces a mis reservas
 email-confirm-customer-words = El personal de { $seller } ha registrado esta dirección para un cliente. Si es usted, abra el enlace en el plazo de una semana e introduzca el código que le han facilitado.
