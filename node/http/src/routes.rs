@@ -556,6 +556,7 @@ routes! {
     PATCH  "/v1/bookings/{id}/customer"                           Id       Organizer(EditOrders)       Default Small Api  4 Never  NoStore Change("bookings.customer.update") +AllVenues needs ServeBuyers => BOOKING_CUSTOMER_PATCH;
     PATCH  "/v1/packages/{id}/renewals/{renewal}/customer"        Id       Organizer(EditOrders)       Default Small Api  4 Never  NoStore Change("packages.renewals.customer.update") +AllVenues needs ServeBuyers => RENEWAL_CUSTOMER_PATCH;
     GET    "/v1/packages/{id}/renewals/{renewal}/customer"        Id       Organizer(ViewOrders)       Default Small Api  4 Never  NoStore Read("packages.renewals.customer.view") +AllVenues => RENEWAL_CUSTOMER;
+    POST   "/v1/customers/{id}/consent-withdrawal"                FullNode Organizer(EditOrders)       Default Small Api  4 Never  NoStore Change("customers.consent-withdrawal.create") needs ServeBuyers => CUSTOMER_CONSENT_WITHDRAWAL;
     POST   "/v1/customers/{id}/merge"                             FullNode Organizer(EditOrders)       Default Small Api  4 Never  NoStore Change("customers.merge.create") => CUSTOMER_MERGE;
     POST   "/v1/customers/{id}/move"                              FullNode Organizer(EditOrders)       Default Small Api  4 Never  NoStore Change("customers.move.create") => CUSTOMER_MOVE;
     GET    "/v1/customers/{id}/erasure"                           FullNode Organizer(EditOrders)       Default Small Api  4 Never  NoStore Read("customers.erasure.view") => CUSTOMER_ERASURE;
@@ -859,7 +860,7 @@ routes! {
     GET    "/organizer/customers/{id}/erasure"                    FullNode Organizer(EditOrders)       Default Small Page 4 Never  NoStore Read("customers.erasure.view") => ORGANIZER_CUSTOMER_ERASURE;
     POST   "/organizer/customers/{id}/erasure"                    FullNode Organizer(EditOrders)       Default Small Page 4 Never  NoStore Change("customers.erasure.submit") => ORGANIZER_CUSTOMER_ERASURE_POST;
     GET    "/organizer/customers/{id}/export.json"                FullNode Organizer(ViewOrders)       Default Small Page 4 Never  NoStore Export("customers.data.export") => ORGANIZER_CUSTOMER_EXPORT;
-    POST   "/organizer/orders/{id}/consent-withdrawal"            Id       Organizer(EditOrders)       Default Small Page 1 Never  NoStore Change("bookings.consent-withdrawal.submit") needs ServeBuyers => ORGANIZER_CONSENT_WITHDRAWAL;
+    POST   "/organizer/customers/{id}/consent-withdrawal"         FullNode Organizer(EditOrders)       Default Small Page 4 Never  NoStore Change("customers.consent-withdrawal.submit") needs ServeBuyers => ORGANIZER_CONSENT_WITHDRAWAL;
 
     // Personal pages.
     GET    "/checkout/{id}"                                       Id       Holder                      Default Small Page 1 Never  NoStore Off    +SellerHost => PAGE_CHECKOUT;

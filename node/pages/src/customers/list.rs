@@ -7,6 +7,7 @@ use futures_util::stream::{self, StreamExt};
 use jiff::tz::TimeZone;
 use marquee_cluster::queries::indexed::Gaps;
 use marquee_http::extract::{Pagination, Query, encode_cursor};
+use marquee_ledger::customers::marketing::MarketingChoice;
 use marquee_services::customers::actions::find_unlisted_customers;
 use marquee_services::customers::audiences::AudienceParams;
 use marquee_services::customers::queries::customer_list::CustomerScan;
@@ -208,6 +209,15 @@ pub(super) fn last_zone(organizer: &OrganizerContext, customer: &Customer) -> Ti
     details.map_or(TimeZone::UTC, |details| details.zone)
 }
 
+pub(super) fn consent_badge(localizer: &Localizer, choice: Option<MarketingChoice>) -> Badge {
+    let (key, name, kind) = match choice.map(|choice| choice.is_granted) {
+        Some(true) => ("granted", localizer.t("consent-granted"), "good"),
+        Some(false) => ("withdrawn", localizer.t("consent-withdrawn"), "warn"),
+        None => ("none", localizer.t("consent-none"), ""),
+    };
+    Badge { key, name, kind }
+}
+
 /// Formats the net spend in each currency but the first `skip`.
 fn format_spend(localizer: &Localizer, customer: &Customer, skip: usize) -> String {
     let amounts = customer
@@ -221,11 +231,6 @@ fn format_spend(localizer: &Localizer, customer: &Customer, skip: usize) -> Stri
 impl CustomerRow {
     pub(crate) fn new(organizer: &OrganizerContext, customer: &Customer) -> Self {
         let localizer = &organizer.localizer;
-        let (key, name, kind) = match customer.marketing.map(|choice| choice.is_granted) {
-            Some(true) => ("granted", localizer.t("consent-granted"), "good"),
-            Some(false) => ("withdrawn", localizer.t("consent-withdrawn"), "warn"),
-            None => ("none", localizer.t("consent-none"), ""),
-        };
         let last = customer.last_purchase;
         Self {
             href: last
@@ -238,7 +243,7 @@ impl CustomerRow {
             spend: format_spend(localizer, customer, 0),
             last_purchase: last
                 .map(|(at_ms, _order)| localizer.format_time(at_ms, &last_zone(organizer, customer))),
-            consent: Badge { key, name, kind },
+            consent: consent_badge(localizer, customer.marketing),
         }
     }
 }

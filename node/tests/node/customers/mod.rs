@@ -2,6 +2,7 @@
 
 mod actions;
 pub(crate) mod audiences;
+pub(crate) mod consent;
 mod contacts;
 mod find_anyone;
 mod list;
