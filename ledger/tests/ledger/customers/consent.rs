@@ -11,6 +11,7 @@ use marquee_ledger::{Command, HoldId, OrderId, levels};
 use super::{ann, buyer, new_shop, note, reservation, ring, sale, with_pick};
 use crate::box_office::basket_till::{CASH, seat, till_id};
 use crate::checkout::baskets::{Shop, performance};
+use crate::fixture::secret_for;
 
 fn consent_shop() -> Shop {
     let mut shop = new_shop();
@@ -45,7 +46,7 @@ fn at_till(transaction: BasketTransaction) -> Command {
         till_id(),
         transaction,
         CASH,
-        Secret(7),
+        secret_for("ann"),
         "Kim".to_owned(),
     )))
 }
@@ -65,7 +66,8 @@ impl Shop {
     }
 
     fn send_link_to(&mut self, hold: HoldId, email: &str, has_marketing_consent: bool) {
-        let mut request = PaymentLinkRequest::new(hold, email.to_owned(), "Kim".to_owned(), 60, Secret(6));
+        let mut request =
+            PaymentLinkRequest::new(hold, email.to_owned(), "Kim".to_owned(), 60, secret_for("ann"));
         request.has_marketing_consent = has_marketing_consent;
         self.submit(&Command::IssuePaymentLink(Box::new(request))).unwrap();
     }

@@ -222,8 +222,8 @@ pub(crate) async fn copy_venue_opt_outs(
 
 /// Returns `None` if both texts name one mailbox, or if either is no e-mail address.
 fn changed_mailboxes(from: &str, to: &str) -> Option<(MailboxId, MailboxId)> {
-    let from = MailboxId::from_email(&from.parse().ok()?);
-    let to = MailboxId::from_email(&to.parse().ok()?);
+    let from = MailboxId::from_email(&from.parse::<EmailAddress>().ok()?);
+    let to = MailboxId::from_email(&to.parse::<EmailAddress>().ok()?);
     (from != to).then_some((from, to))
 }
 

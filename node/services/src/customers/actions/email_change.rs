@@ -266,7 +266,8 @@ pub async fn confirm_email(
         records = read_records(context, &customer, query).await?;
         // The opt-outs must be in place before the first e-mail goes to the new mailbox.
         if pending.request.code == code {
-            for old_email in customer.emails() {
+            let old_emails: Vec<&str> = customer.emails().collect();
+            for old_email in old_emails {
                 copy_seller_opt_outs(&replica, customer.seller, old_email, &pending.request.email).await?;
             }
         }
