@@ -183,6 +183,9 @@ pub const CONTACT_DETAILS: Level = Level(21);
 /// From this feature level on, those details are stored once, with a [customer](crate::customers).
 pub const CUSTOMERS: Level = Level(22);
 
+/// Every leader answers the queries with which the customer list lists people.
+pub const LISTED_PEOPLE: Level = Level(23);
+
 /// From this feature level on, a payment link can cover a till's basket, and each attempt to pay a link has its own
 /// secret.
 pub(crate) const BASKET_LINKS: Level = Level(21);

@@ -551,6 +551,7 @@ routes! {
     GET    "/v1/venues/{id}/used-returns"                         Id       SignedIn(ViewOrders)        Default Small Api  1 Report NoStore Read("venues.used-returns.view") => VENUE_USED_RETURNS;
     GET    "/v1/venues/{id}/reports"                              Id       Organizer(ViewSales)        Default Small Api  4 Report NoStore Off    => VENUE_REPORTS;
     GET    "/v1/customers"                                        Anywhere Organizer(ViewOrders)       Default Small Api  4 Report NoStore Export("customers.view") => CUSTOMERS;
+    GET    "/v1/people"                                           Anywhere Organizer(ViewOrders)       Default Small Api  4 Report NoStore Export("customers.view") => PEOPLE;
     GET    "/v1/consent-withdrawals"                              Anywhere Organizer(ViewOrders)       Default Small Api  4 Report NoStore Export("customers.withdrawals.view") => CONSENT_WITHDRAWALS;
     GET    "/v1/bookings/{id}/customer"                           Id       Organizer(ViewOrders)       Default Small Api  4 Never  NoStore Read("bookings.customer.view") +AllVenues => BOOKING_CUSTOMER;
     PATCH  "/v1/bookings/{id}/customer"                           Id       Organizer(EditOrders)       Default Small Api  4 Never  NoStore Change("bookings.customer.update") +AllVenues needs ServeBuyers => BOOKING_CUSTOMER_PATCH;

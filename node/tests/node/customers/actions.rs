@@ -29,7 +29,7 @@ async fn api_key(seller: &OfficeClient, role: &str, venues: &[&Value]) -> Office
 }
 
 /// Creates another venue of the seller, and returns its performance.
-async fn open_annex(seller: &OfficeClient) -> Value {
+pub(super) async fn open_annex(seller: &OfficeClient) -> Value {
     let facts = json!({
         "kind": "theater", "name": "Annex", "city": "London", "country": "GB",
         "point": {"lat": 51.5, "lon": -0.1}, "time_zone": "UTC",
@@ -397,11 +397,18 @@ async fn each_persons_details_are_only_on_their_page_and_download_until_they_are
     let (_office, seller, clerk) = open_till(&show).await;
     let (mut people, season, package) = Box::pin(add_people(&show, &seller, &clerk)).await;
     let mut staff = organizer_browser(&show.house);
-    for (name, count) in [("mothername", 1), ("daughtername", 0), ("namesake", 2), ("waitingname", 1)] {
+    for (name, rows, matches) in
+        [("mothername", 1, 0), ("daughtername", 1, 0), ("namesake", 2, 0), ("waitingname", 0, 1)]
+    {
         let found = staff.get(&format!("/organizer/customers?q={name}")).await;
         let links = body_text(&found).matches("customer-match\"><span class=\"breakable\"><a ").count();
-        assert_eq!(links, count, "{name}");
+        let listed = body_text(&found).matches("data-testid=\"customer\"").count();
+        assert_eq!((listed, links), (rows, matches), "{name}");
     }
+    let listed = seller.get("people").await;
+    let row =
+        |name: &str| listed["items"].as_array().unwrap().iter().find(|row| row["name"] == name).unwrap();
+    assert_eq!((&row("Kim unclename")["orders"], &row("Ada")["booking_id"]), (&json!(0), &Value::Null));
     while let Some(erased) = people.last() {
         for person in &people {
             let page = staff.get(&person.page).await;

@@ -5,3 +5,4 @@ pub(crate) mod audiences;
 mod contacts;
 mod find_anyone;
 mod list;
+mod people;

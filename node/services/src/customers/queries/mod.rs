@@ -1,11 +1,14 @@
 //! Queries for customers, their contact details, audiences and withdrawn consent. A group's leader answers them.
 
 pub mod audiences;
+mod candidates;
 pub mod contacts;
 pub mod customer_list;
 pub mod customer_lookup;
 pub mod customers;
 pub mod email_records;
 pub mod listed_details;
+pub mod listed_people;
 pub mod people;
+mod person_sales;
 pub mod withdrawals;
