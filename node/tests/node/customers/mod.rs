@@ -5,4 +5,7 @@ pub(crate) mod audiences;
 mod contacts;
 mod find_anyone;
 mod list;
+mod merges;
+mod payers;
 mod people;
+mod shared_emails;

@@ -11,4 +11,5 @@ pub mod listed_details;
 pub mod listed_people;
 pub mod people;
 mod person_sales;
+mod shared_emails;
 pub mod withdrawals;
