@@ -1,7 +1,7 @@
 //! Queries for customers, their contact details, audiences and withdrawn consent. A group's leader answers them.
 
 pub mod audiences;
-mod candidates;
+pub mod candidates;
 pub mod contacts;
 pub mod customer_list;
 pub mod customer_lookup;
@@ -10,6 +10,6 @@ pub mod email_records;
 pub mod listed_details;
 pub mod listed_people;
 pub mod people;
-mod person_sales;
+pub mod person_sales;
 mod shared_emails;
 pub mod withdrawals;

@@ -171,6 +171,41 @@ impl PersonQuery {
         Ok(found)
     }
 
+    /// Returns the person's records, with an unsorted history. Of the reservations that store no customer's id, it
+    /// examines only those in `reservations`.
+    pub(super) fn read_records(
+        &self,
+        reader: &CustomerReader<'_>,
+        selection: &Selection,
+        reservations: Vec<CustomerRecord>,
+    ) -> Result<CustomerRecords, FatalError> {
+        let ledger = &reader.ledger;
+        let mut found = self.read_customers(ledger, selection)?;
+        for customer in found.customers.clone() {
+            for person in ledger.customer_records(customer.id)? {
+                found.add_entry(person.record, customer.contact.clone());
+                if !customer.owns(&person.buyer) {
+                    found.paid_by_others.push(person.record);
+                }
+                add_history(ledger, &mut found, person.record)?;
+            }
+        }
+        let mut candidates = self.candidates(reader, selection, &found)?;
+        candidates.extend(reservations);
+        for record in candidates {
+            let Some(person) = ledger.record_person(record)? else { continue };
+            self.add_payer_details(ledger, &mut found, &person)?;
+            if person.customer.is_none()
+                && (record.order().is_some() || record == self.record || is_of_seller(selection, &person))
+                && self.has_record(ledger, &found, &person)?
+            {
+                self.add_unlinked(ledger, &mut found, person)?;
+                add_history(ledger, &mut found, record)?;
+            }
+        }
+        Ok(found)
+    }
+
     fn new(
         ledger: &Reader<'_>,
         person: &RecordPerson,
@@ -324,33 +359,13 @@ impl IndexQuery for PersonQuery {
         state: &Snapshot,
     ) -> Result<CustomerRecords, Failure> {
         let reader = CustomerReader::new(selection, index, state)?;
-        let ledger = &reader.ledger;
-        let mut found = self.read_customers(ledger, selection)?;
-        for customer in found.customers.clone() {
-            for person in ledger.customer_records(customer.id)? {
-                found.add_entry(person.record, customer.contact.clone());
-                if !customer.owns(&person.buyer) {
-                    found.paid_by_others.push(person.record);
-                }
-                add_history(ledger, &mut found, person.record)?;
-            }
-        }
-        let mut candidates = self.candidates(&reader, selection, &found)?;
+        let mut reservations = Vec::new();
         for hold in index.reserved_holds(&selection.venues)? {
-            let record = ledger.hold(hold)?.map(|held| CustomerRecord::Reservation(held.performance, hold));
-            candidates.extend(record.filter(|record| *record != self.record));
+            let record =
+                reader.ledger.hold(hold)?.map(|held| CustomerRecord::Reservation(held.performance, hold));
+            reservations.extend(record.filter(|record| *record != self.record));
         }
-        for record in candidates {
-            let Some(person) = ledger.record_person(record)? else { continue };
-            self.add_payer_details(ledger, &mut found, &person)?;
-            if person.customer.is_none()
-                && (record.order().is_some() || record == self.record || is_of_seller(selection, &person))
-                && self.has_record(ledger, &found, &person)?
-            {
-                self.add_unlinked(ledger, &mut found, person)?;
-                add_history(ledger, &mut found, record)?;
-            }
-        }
+        let mut found = self.read_records(&reader, selection, reservations)?;
         found.sort_orders();
         Ok(found)
     }

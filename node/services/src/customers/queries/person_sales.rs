@@ -32,7 +32,7 @@ pub struct PersonCandidate {
 
 /// Candidates with equal keys are the same person. E-mail addresses are in lowercase, and names are folded.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-pub enum PersonKey {
+pub(super) enum PersonKey {
     Customer(CustomerId),
     /// A buyer without a customer record. A copy of details sets them apart from the other names.
     Buyer {
