@@ -8,4 +8,5 @@ mod find_anyone;
 mod list;
 mod merges;
 mod payers;
+mod people;
 mod shared_emails;
