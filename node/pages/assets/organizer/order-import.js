@@ -10,7 +10,7 @@ import { chosenValues, resetValues, showValues } from "./import-values.js";
  * @typedef {import("./import-form.js").Note} Note
  * @typedef {{complete: boolean, source?: string, header: string[], columns: Record<string, string>,
  *   tickets: Record<string, number>, amounts: {currency: string, decimal: string}[],
- *   values: import("./import-values.js").Value[], undecided_rows: number, over_allowance: number,
+ *   values: import("./import-values.js").Value[], undecided_rows: number, over_allowance: number, erased_lines?: number[],
  *   unlisted?: {count: number, tickets: {order_id: string, reference: string, barcode: string}[]},
  *   sample: import("./import-preview.js").Sample[], unused_columns: import("./import-preview.js").UnusedColumn[],
  *   corrections?: {updated: number, updatable: number, kept: number, differences: import("./import-preview.js").Difference[]},
@@ -151,6 +151,7 @@ function showAllFields() {
 /** @param {string} heading @param {Result} result @returns {Node[]} */
 function render(heading, result) {
   const { source, tickets, amounts, errors, error_count: errorCount, notes, unlisted, over_allowance: overAllowance, corrections } = result;
+  const erased = result.erased_lines ?? [];
   const sample = heading === "previewed" ? result.sample.filter(({ line }) => !errors.some((error) => error.line === line)) : [];
   const counts = Object.entries({ ...tickets, updatable: corrections?.updatable }).filter(([, count]) => count > 0);
   const totals = amounts.map(formatAmount);
@@ -164,6 +165,7 @@ function render(heading, result) {
     ...differenceTable(corrections?.differences ?? []),
     unlisted?.count > 0 && warning("missing", unlisted.count, ...unlisted.tickets.map(ticketLink)),
     overAllowance > 0 && warning("over-allowance", overAllowance),
+    erased.length > 0 && warning("erased", erased.length, make("p", { class: "small", "data-testid": "import-erased" }, `${word("line")} ${erased.join(", ")}`)),
     errorCount > 0 && notice(counted("errors", errorCount), noteList(errors)),
     errorCount > errors.length && make("p", {}, word("first-errors")),
     // Notes without a line repeat in English what the page already shows.

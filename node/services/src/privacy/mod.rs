@@ -1,5 +1,6 @@
 //! Erasure of personal data, on request and after the retention period.
 
+pub mod erased_people;
 pub mod erasure;
 pub(crate) mod pending_erasures;
 pub(crate) mod platform_erasure;

@@ -1,0 +1,69 @@
+//! Imports leave out the people who were erased on request.
+
+use marquee_ledger::OrganizationId;
+use marquee_ledger::orders::order::Buyer;
+use marquee_services::privacy::erased_people::{ErasedPerson, remember_erased_people};
+use serde_json::json;
+
+use crate::fixtures::sales_fixture::{ORGANIZER, STRANGER, SalesFixture};
+use crate::imports::orders::{order_of, upload};
+use crate::packages::pages::{IMPORTING, SUBSCRIBERS, Season};
+
+fn ada(seller: OrganizationId) -> ErasedPerson {
+    ErasedPerson {
+        seller,
+        name: "Ada King".to_owned(),
+        email: "Ada@example.com".to_owned(),
+        phone: "020 7946 0001, 555 0100".to_owned(),
+        address: "9 Elm St\nTroy".to_owned(),
+    }
+}
+
+async fn remember(show: &SalesFixture, person: ErasedPerson) {
+    Box::pin(remember_erased_people(&show.house.app.replica, vec![person])).await.unwrap();
+}
+
+#[tokio::test]
+async fn tickets_lose_a_buyer_whose_name_and_one_detail_match() {
+    let show = Box::pin(SalesFixture::open()).await;
+    let file = "order,barcode,seat,price,status,name,email,phone,address,note,consent\n\
+        1,001,A1,9,paid,\"KING, Ada\",ada@example.com,,,Aisle,yes\n\
+        2,002,A2,9,paid,Ada King,,+44 20 7946 0001,,,\n\
+        3,003,A3,9,paid,Ada King,old@example.com,,\"9 Elm St., Troy\",,\n\
+        4,004,A4,9,paid,,ada@example.com,,,,\n\
+        5,005,A5,9,paid,Ada King,,,,,\n\
+        6,006,B1,9,paid,Cy King,ada@example.com,555 0100,\"9 Elm St, Troy\",,\n\
+        7,007,B2,9,paid,Ada King,other@example.com,555 0199,,,\n";
+    remember(&show, ada(OrganizationId::from_owner(STRANGER))).await;
+    assert_eq!(upload(&show, "dry_run=true", file).await["erased_lines"], json!([]));
+
+    remember(&show, ada(OrganizationId::from_owner(ORGANIZER))).await;
+    let preview = upload(&show, "dry_run=true&interactive=true", file).await;
+    assert_eq!(preview["erased_lines"], json!([2, 3, 4, 5]), "{preview}");
+    assert_eq!(preview["sample"][0]["line"], 6);
+    let result = upload(&show, "", file).await;
+    assert_eq!(result["erased_lines"], preview["erased_lines"]);
+    assert_eq!(result["tickets"]["imported"], 7);
+    for barcode in ["001", "002", "003", "004"] {
+        let order = order_of(&show, barcode);
+        assert_eq!(order.buyer, Buyer::default());
+        assert!(order.choice.marketing.is_none(), "{order:?}");
+    }
+    let kept = ["005", "006", "007"].map(|barcode| order_of(&show, barcode).buyer.name);
+    assert_eq!(kept, ["Ada King", "Cy King", "Ada King"]);
+    show.close().await;
+}
+
+#[tokio::test]
+async fn an_erased_subscriber_is_skipped() {
+    let show = Box::pin(SalesFixture::open()).await;
+    let season = Season::new(&show, json!({})).await;
+    let package = season.create(&IMPORTING).await;
+    remember(&show, ada(OrganizationId::from_owner(ORGANIZER))).await;
+    for (query, new, imported) in [("dry_run=true", 2, 0), ("", 0, 2), ("dry_run=true", 0, 2)] {
+        let result = season.import(&package, query, SUBSCRIBERS).await;
+        assert_eq!(result["counts"], json!({"new": new, "imported": imported, "skipped": 1}), "{result}");
+        assert_eq!(result["erased_lines"], json!([2]));
+    }
+    show.close().await;
+}
