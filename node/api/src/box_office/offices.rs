@@ -91,6 +91,8 @@ struct OfficePerformance {
     /// The time after which the door rejects tickets. Omitted if admission closes after the performance's end, as by default.
     #[serde(skip_serializing_if = "Option::is_none")]
     admission_closes_at: Option<String>,
+    /// The time at which a scanner must delete the performance's names: the default closing time, or a later last entry.
+    names_expire_at: String,
     /// Whether the performance is cancelled.
     is_cancelled: bool,
     #[schema(value_type = String)]
@@ -244,6 +246,7 @@ async fn list_office_performances(
             starts_at: format_timestamp(performance.schedule.starts_at_ms),
             ends_at: performance.schedule.known_end_ms().map(format_timestamp),
             admission_closes_at: (!admission.has_default_closing).then(|| format_timestamp(closes_at_ms)),
+            names_expire_at: format_timestamp(closes_at_ms.max(performance.schedule.ticket_expiry_ms())),
             is_cancelled: performance.status == PerformanceStatus::Cancelled,
             currency: sale.currency,
             currency_digits: marquee_texts::currency::decimal_places(sale.currency.code()),

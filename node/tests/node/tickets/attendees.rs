@@ -97,7 +97,11 @@ async fn the_door_follows_a_changed_name_until_the_ticket_is_used() {
     assert_eq!(rename(&show, &booking, "Jo Berg").await.json()["tickets"][0]["attendee"], "Jo Berg");
     let after = versions().await;
     assert!(before[0] != after[0] && before[1] != after[1], "{before:?} {after:?}");
-    assert_eq!(door("names").await["guests"][0]["tickets"][0]["name"], "Jo Berg");
+    let unencrypted = door("names").await["guests"][0]["tickets"][0].take();
+    assert_eq!(unencrypted["name"], "Jo Berg");
+    let mut fields = Vec::from_iter(unencrypted.as_object().unwrap().keys());
+    fields.sort();
+    assert_eq!(fields, ["category", "id", "name", "place"]);
 
     for scope in [format!("performance_id={performance}"), "all_performances=true".to_owned()] {
         let search =
