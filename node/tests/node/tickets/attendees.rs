@@ -16,7 +16,7 @@ use crate::gift_cards::sales::pdf_text;
 use crate::messaging::transactional_email::{start_with_mail, wait_for_email};
 use crate::web::pages::{Browser, body_text};
 
-async fn set_policy(show: &SalesFixture, policy: Value) {
+pub(super) async fn set_policy(show: &SalesFixture, policy: Value) {
     let saved = put_event(show, &show.event.to_string(), json!({"ticket_policy": policy})).await;
     assert_eq!(saved.status, 200, "{saved:?}");
 }
@@ -31,7 +31,7 @@ async fn buy(show: &SalesFixture, performance: &str, attendees: Value) -> TestRe
 }
 
 /// Changes the name on a booking's first ticket as its buyer.
-async fn rename(show: &SalesFixture, booking: &Value, name: &str) -> TestResponse {
+pub(super) async fn rename(show: &SalesFixture, booking: &Value, name: &str) -> TestResponse {
     let path = format!("/v1/bookings/{}/attendees", expect_str(&booking["id"]));
     let body = json!({"names": {expect_str(&booking["tickets"][0]["id"]): name}});
     show.send("PATCH", &path, &[("x-order-token", expect_str(&booking["token"]))], &body).await
@@ -70,7 +70,7 @@ async fn the_checkout_requires_names_and_the_tickets_show_them() {
         let id = PassId { ticket: order.ticket(0), serial, language: "en".to_owned() };
         let pass = app.pass_composer().pass(&stored, &id).unwrap().unwrap();
         assert_eq!(
-            pass.notes.iter().any(|note| note.value == "Ida Lund"),
+            pass.attendee.is_some_and(|name| name.value == "Ida Lund"),
             is_named,
             "a void pass has no name"
         );
