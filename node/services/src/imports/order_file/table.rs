@@ -7,7 +7,7 @@ use std::path::Path;
 use csv::StringRecord;
 use flate2::bufread::MultiGzDecoder;
 use marquee_formats::import::source::ZIP_SIGNATURE;
-use marquee_formats::import::{Encoding, SourceFile};
+use marquee_formats::import::{EncodingHints, SourceFile};
 use marquee_formats::table::{
     HeaderRule, TableReader, header_candidates, is_blank, is_totals_word, starts_with_totals_word,
 };
@@ -48,7 +48,7 @@ pub(crate) struct Row<'t, F: 'static = Field> {
 impl<F: SheetField> Table<F> {
     pub(crate) fn open(
         bytes: &[u8],
-        encoding: Option<Encoding>,
+        encoding: EncodingHints<'_>,
         chosen: &BTreeMap<String, String>,
     ) -> Result<Self, String> {
         let workbook::Table { csv, notes } = decode::<F>(bytes, encoding)?;
@@ -151,7 +151,7 @@ fn replace_ditto_marks(record: &StringRecord, above: &StringRecord) -> StringRec
     cells.collect()
 }
 
-fn decode<F: SheetField>(bytes: &[u8], encoding: Option<Encoding>) -> Result<workbook::Table, String> {
+fn decode<F: SheetField>(bytes: &[u8], encoding: EncodingHints<'_>) -> Result<workbook::Table, String> {
     let mut unpacked = Vec::new();
     let bytes = if bytes.starts_with(GZIP_SIGNATURE) {
         let mut decoder = MultiGzDecoder::new(bytes).take(TEXT_BYTES_MAX as u64 + 1);
