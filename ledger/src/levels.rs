@@ -235,5 +235,8 @@ pub const FREE_CANCELLATIONS: Level = Level(22);
 /// charges and refunds whose order did not arrive.
 pub const ASSIGNED_VENUES: Level = Level(22);
 
+/// From this feature level on, a change of buyer states its [kind](crate::orders::buyer_change::BuyerChangeKind).
+pub const HANDOVERS: Level = Level(23);
+
 /// From this feature level on, a merge keeps the details of both customers, and renames their records.
 pub const COMPLETE_MERGES: Level = Level(23);

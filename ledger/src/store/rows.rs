@@ -13,6 +13,7 @@ use serde::{Deserialize, Serialize};
 use crate::accounting::documents::{
     Document, DocumentDetails, InvoiceRequest, NumberSequence, OrderDocuments, WaitingInvoice,
 };
+use crate::accounting::donors::Donor;
 use crate::accounting::periods::{GuestNumberSequence, GuestPeriod, PeriodStarts};
 use crate::accounting::statement::StatementEntry;
 use crate::accounting::{AccountingPeriod, DayBoundary, JournalEntry};
@@ -153,6 +154,7 @@ kinds! {
     110 Remove DocumentDetails; // own office, `DocumentNumber::key`
     111 Remove InvoiceRequest by id; // own office, order
     112 Remove WaitingInvoice by id; // own office, order
+    113 KeepWithOrder Donor by id; // own office, order
     120 Remove StatementEntry; // own office, `StatementEntry::key`
     75 Remove JournalEntry; // own office, entry number
     76 Remove DayBoundary; // own office, `JournalHead::boundary_key`

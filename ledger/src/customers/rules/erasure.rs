@@ -41,6 +41,7 @@ impl LedgerEntry<'_> {
         let has_venue = self.tables.offices.has_any::<Seller>(id.scope())?;
         for id in ids {
             if let Some(customer) = self.find_customer(id)? {
+                self.erase_donations_of(&customer, invoices_before_ms)?;
                 for record in self.links_of(customer.id)? {
                     self.erase_customers_record(&customer, record, invoices_before_ms)?;
                 }

@@ -38,7 +38,7 @@ impl LedgerEntry<'_> {
 
     /// Records that the order's choice, if it has one, no longer applies to `email`. A withdrawal counts too, because a
     /// mailing list may not have read it yet. An entry without an e-mail address replaces all others.
-    pub(super) fn record_ended_consent(&mut self, order: &Order, email: &str) -> Result<(), FatalError> {
+    pub(crate) fn record_ended_consent(&mut self, order: &Order, email: &str) -> Result<(), FatalError> {
         if !self.has_customers() || order.choice.marketing.is_none() {
             return Ok(());
         }

@@ -3,6 +3,7 @@
 mod adoption;
 mod buyers;
 mod contact;
+mod corrections;
 mod erasure;
 mod links;
 mod marketing;

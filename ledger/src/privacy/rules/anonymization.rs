@@ -256,6 +256,7 @@ impl LedgerEntry<'_> {
                 self.tables.offices.put_record(order.performance.0, 0, &RetentionCursor(order.id))?;
             }
         }
+        let donor = self.erase_donor(&order, account, scope)?;
         let erases_buyer = selects_buyer(&order, account, scope);
         if erases_buyer && scope != ErasureScope::Expired {
             self.mark_erased_reference(&order)?;
@@ -301,7 +302,7 @@ impl LedgerEntry<'_> {
                 anonymize_as_sender(&mut order, &before.buyer, None);
                 true
             }
-            ErasureScope::Buyer { .. } => false,
+            ErasureScope::Buyer { .. } => donor.is_some(),
             ErasureScope::Holder { ticket, transfers } => anonymize_holder(&mut order, ticket, transfers),
             ErasureScope::Recipient { ticket, serial } => {
                 let ticket =
@@ -318,7 +319,8 @@ impl LedgerEntry<'_> {
         }
         // Anonymizing never adds or removes a person, so the two lists are parallel.
         let pairs = before.people().zip(order.people());
-        let erased: Vec<&Buyer> = pairs.filter(|(was, is)| was != is).map(|(was, _is)| was).collect();
+        let erased: Vec<&Buyer> =
+            pairs.filter(|(was, is)| was != is).map(|(was, _is)| was).chain(&donor).collect();
         self.clear_free_text(&mut order, &erased, erases_buyer)?;
         self.forget_recipients(&order, &erased, &before.buyer)?;
         if order != before {

@@ -1,6 +1,7 @@
 //! Customer records, in the shop with [two seasons](crate::packages). The ledger is audited after every command.
 
 mod changes;
+mod corrections;
 mod identity;
 mod markers;
 mod recovery;

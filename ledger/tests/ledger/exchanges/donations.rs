@@ -12,7 +12,7 @@ const GIFT: i64 = 30_000;
 const RELEASED: Level = Level(21);
 
 /// Returns an order with one ticket for 10.00 and the donation.
-fn order_with_donation(level: Level) -> (Theater, OrderId) {
+pub(super) fn order_with_donation(level: Level) -> (Theater, OrderId) {
     let donation = Some(Donation { name: "Roof".to_owned(), suggested: Vec::new() });
     let mut theater = Theater::with_terms(terms_with(SalesRules { donation, ..exchange_rules() }));
     theater.0.level = level;

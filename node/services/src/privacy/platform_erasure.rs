@@ -62,6 +62,21 @@ impl SalesService {
                 unfinished.insert(id.partition());
             }
         }
+        let (donors, unreachable) = self.find_donors(selection, vec![email.as_str().to_owned()]).await;
+        unfinished.extend(unreachable);
+        // The donor of an account's order is erased with that account.
+        for donor in donors.iter().filter(|donor| donor.person.account.is_none()) {
+            if matches!(request, ErasureRequest::Account(_, at_ms) if donor.order.millis() > at_ms) {
+                continue;
+            }
+            match self.erase_donor(donor).await {
+                Ok(()) => erasure.erased.push(donor.order),
+                Err(error) => {
+                    tracing::warn!(order = %donor.order, %error, "failed to erase a donor; the erasure is unfinished at their venue");
+                    unfinished.insert(donor.order.partition());
+                }
+            }
+        }
         unfinished
     }
 

@@ -126,7 +126,7 @@ impl VenueRecords {
     pub fn erase_donors(&self, entries: &mut [DonationEntry]) -> Result<(), Failure> {
         let ledger = self.snapshot.ledger()?;
         for entry in entries {
-            if order_awaits_erasure(&ledger, entry.order)? {
+            if ledger.donor(entry.order)?.is_none() && order_awaits_erasure(&ledger, entry.order)? {
                 entry.donor.clear();
                 entry.donor_email.clear();
             }

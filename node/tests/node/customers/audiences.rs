@@ -253,7 +253,13 @@ async fn withdrawals_list_every_consent_that_has_ended_and_no_erased_email_addre
     }
     buy(&show, show.performance, consent("returns")).await;
     let handed = format!("bookings/{}", expect_str(&bookings["handed"]["id"]));
-    seller.send_ok("PATCH", &handed, json!({"email": "other@example.com", "reason": "Resold"})).await;
+    seller
+        .send_ok(
+            "PATCH",
+            &handed,
+            json!({"email": "other@example.com", "handover": true, "reason": "Resold"}),
+        )
+        .await;
 
     let rows = download(&show, "/organizer/customers/withdrawals.csv?since=2020-01-01").await;
     let listed: Vec<_> = rows.iter().map(|row| (row["email"].as_str(), row["reason"].as_str())).collect();

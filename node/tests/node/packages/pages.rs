@@ -410,7 +410,8 @@ async fn staff_replace_a_canceled_date_and_sell_it_to_a_subscriber() {
     let order = format!("/organizer/orders/{subscription}");
     let review = seller.get(&format!("{order}/refund?what=remaining&review=yes")).await;
     assert_shows(&review, 200, &["The tickets for Faust", "stay valid"]);
-    let change = [("name", "Bo"), ("email", "bo@example.com"), ("reason", "Handed over")];
+    let change =
+        [("name", "Bo"), ("email", "bo@example.com"), ("kind", "handover"), ("reason", "Handed over")];
     assert_shows(
         &post(&mut seller, &format!("{order}/buyer"), &change).await,
         200,

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use marquee_cluster::audit_notes;
+use marquee_cluster::queries::indexed::Gaps;
 use marquee_compile_once::compile_once;
 use marquee_ledger::customers::contact_records::CustomerRecord;
 use marquee_ledger::customers::{
@@ -98,6 +99,7 @@ pub async fn erase_customer(
     for venue in customer.own_venue_last(customer.records.all.iter().map(|record| record.partition())) {
         steps.extend(Box::pin(plan_at(context, &customer, venue)).await?);
     }
+    Box::pin(erase_donations(context, &customer)).await?;
     Box::pin(leave_waitlists(context, &customer)).await?;
     let count = steps.len();
     for (index, step) in steps.into_iter().enumerate() {
@@ -120,6 +122,20 @@ async fn leave_waitlists(context: &RequestContext, customer: &CustomerProfile) -
     for email in emails {
         let Ok(email) = email.parse::<EmailAddress>() else { continue };
         erase_selected_entries(context.replica(), &email, None, &is_covered).await?;
+    }
+    Ok(())
+}
+
+/// Erases the customer as the donor of the orders that were handed over to other people.
+async fn erase_donations(context: &RequestContext, customer: &CustomerProfile) -> Result<(), Problem> {
+    let selling = context.selling();
+    let mut emails = customer.other_emails();
+    emails.push(customer.email.clone());
+    let (donors, unreachable) =
+        selling.find_donors(&selling.customer_selection(&customer.grant), emails).await;
+    require_complete(&Gaps { unreachable, ..Gaps::default() })?;
+    for donor in donors.iter().filter(|donor| is_same_text(&donor.person.name, &customer.name)) {
+        selling.erase_donor(donor).await?;
     }
     Ok(())
 }
