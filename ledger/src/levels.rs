@@ -246,5 +246,8 @@ pub const BOUNDED_SHARING: Level = Level(23);
 /// gets copies of the notices.
 pub const RENEWAL_PAYERS: Level = Level(23);
 
+/// From this feature level on, a change of buyer states its [kind](crate::orders::buyer_change::BuyerChangeKind).
+pub const HANDOVERS: Level = Level(23);
+
 /// From this feature level on, a merge keeps the details of both customers, and renames their records.
 pub const COMPLETE_MERGES: Level = Level(23);

@@ -2,6 +2,7 @@
 
 mod changes;
 mod consent;
+mod corrections;
 mod identity;
 mod markers;
 mod merges;
