@@ -235,5 +235,9 @@ pub const FREE_CANCELLATIONS: Level = Level(22);
 /// charges and refunds whose order did not arrive.
 pub const ASSIGNED_VENUES: Level = Level(22);
 
+/// From this feature level on, a customer's erasure can be checked against its review, and a reservation can be erased
+/// alone. Leaders also answer the queries that find a person's conversations, waitlist entries and wallet passes.
+pub const COMPLETE_ERASURES: Level = Level(23);
+
 /// From this feature level on, a merge keeps the details of both customers, and renames their records.
 pub const COMPLETE_MERGES: Level = Level(23);

@@ -92,7 +92,15 @@ pub enum CustomerAction {
         merged: Vec<CustomerId>,
         /// See [`Erasure::invoices_before_ms`](crate::privacy::erasure::Erasure::invoices_before_ms).
         invoices_before_ms: u64,
+        /// The records that staff have reviewed. The command is rejected if the customer has any other record, or an id
+        /// that the command does not list. `None` checks neither.
+        #[stored(since = 23)]
+        #[serde(default)]
+        reviewed: Option<Vec<CustomerRecord>>,
     },
+    /// Deletes the reservation that the command names, if it is still open. Its customer keeps their other records.
+    #[stored(since = 23)]
+    EraseReservation,
 }
 
 /// A field that staff choose in a merge.
@@ -196,6 +204,10 @@ pub enum CustomerRefusal {
     #[error("no e-mail address is waiting for this confirmation")]
     #[stored(since = 22)]
     NoPendingEmail,
+    /// The customer was merged, or has gained a record, since the erasure was reviewed.
+    #[error("the customer's records have changed; review the erasure again")]
+    #[stored(since = 23)]
+    ChangedSinceReview,
 }
 
 impl CustomerCommand {
@@ -208,8 +220,18 @@ impl CustomerCommand {
     /// Creates the command that erases a customer.
     #[must_use]
     pub fn erasure(customer: &Customer, invoices_before_ms: u64) -> Self {
-        let action = CustomerAction::Erase { merged: customer.merged.clone(), invoices_before_ms };
+        let merged = customer.merged.clone();
+        let action = CustomerAction::Erase { merged, invoices_before_ms, reviewed: None };
         Self::new(customer.seller, CustomerRef::Id(customer.id), action)
+    }
+
+    /// Replaces the records that an erasure is checked against. Other commands stay unchanged.
+    #[must_use]
+    pub fn with_review(mut self, records: Option<Vec<CustomerRecord>>) -> Self {
+        if let CustomerAction::Erase { reviewed, .. } = &mut self.action {
+            *reviewed = records;
+        }
+        self
     }
 
     /// Returns the venue's number.

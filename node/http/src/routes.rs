@@ -922,6 +922,11 @@ routes! {
     POST   "/keep-address"                                        AccountLink Anyone                   Guess Small Page 1 Never  NoStore Off    => PAGE_KEEP_ADDRESS_POST;
     GET    "/find-bookings"                                       Anywhere Anyone                      Default Small Page 1 Never  Browser Off    +Indexed +SellerHost => PAGE_FIND_BOOKINGS;
     POST   "/find-bookings"                                       Email    Anyone                      Guess Small Page 1 Never  NoStore Off    +SellerHost => PAGE_FIND_BOOKINGS_POST;
+    GET    "/personal-data"                                       Anywhere Anyone                      Default Small Page 1 Never  NoStore Off    => PAGE_PERSONAL_DATA;
+    POST   "/personal-data"                                       Email    Anyone                      Guess Small Page 1 Never  NoStore Off    => PAGE_PERSONAL_DATA_POST;
+    GET    "/personal-data/{token}"                               FullNode Anyone                      Default Small Page 4 Report NoStore Off    => PAGE_GUEST_DATA;
+    POST   "/personal-data/{token}"                               FullNode Anyone                      Default Small Page 4 Never  NoStore Off    => PAGE_GUEST_DATA_POST;
+    GET    "/personal-data/{token}/export.json"                   FullNode Anyone                      Default Small Page 4 Report NoStore Off    => PAGE_GUEST_EXPORT;
     POST   "/sign-out"                                            Session  Anyone                      Default Small Page 1 Never  NoStore Off    +SellerHost => PAGE_SIGN_OUT;
     GET    "/account"                                             Session  SignedIn                    Default Small Page 1 Never  NoStore Off    => PAGE_ACCOUNT;
     POST   "/account"                                             Session  SignedIn                    Default Small Page 1 Never  NoStore Off    => PAGE_ACCOUNT_POST;
@@ -939,6 +944,7 @@ routes! {
     GET    "/account/address/proof"                               Session  SignedIn                    Default Small Page 1 Never  NoStore Off    => PAGE_PROOF;
     POST   "/account/address/proof"                               Session  SignedIn                    Default Small Page 1 Never  NoStore Off    => PAGE_PROOF_POST;
     POST   "/account/deletion"                                    Session  SignedIn                    Default Small Page 1 Never  NoStore Off    => PAGE_DELETION;
+    GET    "/account-deleted"                                     Anywhere Anyone                      Default Small Page 1 Never  NoStore Off    => PAGE_ACCOUNT_DELETED;
     GET    "/account/notifications"                               Session  SignedIn                    Default Small Page 1 Never  NoStore Off    => PAGE_NOTIFICATIONS;
     POST   "/account/notifications/read"                          Session  SignedIn                    Default Small Page 1 Never  NoStore Off    => PAGE_NOTIFICATIONS_READ;
     POST   "/account/notifications/choices"                       Session  SignedIn                    Default Small Page 1 Never  NoStore Off    => PAGE_NOTIFICATION_CHOICES;

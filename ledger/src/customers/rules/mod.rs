@@ -28,8 +28,17 @@ impl LedgerEntry<'_> {
     ) -> Result<CustomerOutcome, ApplyError> {
         check_records(command.venue(), &command.records)?;
         let id = match (command.customer, &command.action) {
-            (CustomerRef::Id(id), CustomerAction::Erase { merged, invoices_before_ms }) => {
-                return self.erase_customers(command.seller, id, merged, *invoices_before_ms);
+            (CustomerRef::Id(id), CustomerAction::Erase { merged, invoices_before_ms, reviewed }) => {
+                return self.erase_customers(
+                    command.seller,
+                    id,
+                    merged,
+                    *invoices_before_ms,
+                    reviewed.as_deref(),
+                );
+            }
+            (CustomerRef::Record(record), CustomerAction::EraseReservation) => {
+                return self.erase_single_reservation(command.seller, record);
             }
             (CustomerRef::Id(id), _) => {
                 let customer = self.load_customer(command.seller, id)?;
@@ -106,7 +115,9 @@ impl LedgerEntry<'_> {
                 self.load_person(command.seller, *record)?;
             }
             // A repeated erasure could find another person in the record.
-            CustomerAction::Erase { .. } => return Err(CustomerRefusal::Unknown.into()),
+            CustomerAction::Erase { .. } | CustomerAction::EraseReservation => {
+                return Err(CustomerRefusal::Unknown.into());
+            }
         }
         Ok(())
     }
@@ -133,7 +144,7 @@ impl LedgerEntry<'_> {
         let id = customer.id;
         let listed: Vec<OrderId> = command.records.iter().filter_map(|record| record.order()).collect();
         match &command.action {
-            CustomerAction::Link | CustomerAction::Erase { .. } => {}
+            CustomerAction::Link | CustomerAction::Erase { .. } | CustomerAction::EraseReservation => {}
             CustomerAction::Correct(input) => customer.contact.enter(input, self.at.now_ms),
             CustomerAction::Rename(name) => self.rename_customer(&mut customer, name.trim())?,
             CustomerAction::RequestEmail(request) => {

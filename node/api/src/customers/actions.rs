@@ -83,6 +83,19 @@ struct CustomerErasureReview {
     reservations: Vec<String>,
     /// The other names on records with the customer's e-mail address. Those records stay, unless you merge them first.
     other_names: Vec<String>,
+    /// Ids of the tickets that others transferred or offered to the customer. They stay valid.
+    received_tickets: Vec<String>,
+    /// Ids of the support conversations. They are deleted.
+    conversations: Vec<String>,
+    /// Ids of the performances whose waiting lists the customer leaves.
+    waitlists: Vec<String>,
+    /// The number of wallet passes. They are no longer updated on Apple devices.
+    wallet_passes: usize,
+    /// The other names on received tickets and conversations with the customer's e-mail address. Those records stay.
+    shared_names: Vec<String>,
+    /// The number of tickets, conversations and waiting list entries without a name that stay, because several people
+    /// share the e-mail address.
+    shared_records: usize,
     /// The data that is erased later: `contact`, `invoice_recipient` or `ticket_count`.
     retained: Vec<&'static str>,
     /// Whether the caller is limited to some venues, so that the customer may remain at others.
@@ -175,9 +188,11 @@ async fn review_erasure(
     path: CustomerReference,
     context: RequestContext,
 ) -> Result<axum::Json<CustomerErasureReview>, Problem> {
-    let ErasureReview { customer, version, upcoming, retained, .. } =
+    let ErasureReview { customer, data, shared, version, upcoming, retained } =
         actions::review_erasure(&context, path.record).await?;
-    let bookings = customer.records.history.orders.iter().map(|order| ErasedBooking {
+    let listed = &customer.records.history.orders;
+    let attempts = data.orders.iter().filter(|order| order.is_unpaid_attempt() && !listed.contains(order));
+    let bookings = listed.iter().chain(attempts).map(|order| ErasedBooking {
         id: order.id,
         name: order.buyer.name.clone(),
         paid_by_other: customer.is_paid_by_other(order.id),
@@ -196,6 +211,20 @@ async fn review_erasure(
         renewals: renewals.collect(),
         reservations: customer.reservations().map(|(_performance, id)| id.to_string()).collect(),
         other_names: customer.other_names().map(|other| other.1.clone()).collect(),
+        received_tickets: data
+            .received_tickets
+            .iter()
+            .map(|held| held.order.id.ticket(held.index).to_string())
+            .collect(),
+        conversations: data.conversations.iter().map(|thread| thread.conversation.id.to_string()).collect(),
+        waitlists: data
+            .waitlist_entries
+            .iter()
+            .map(|(performance, _entry)| performance.to_string())
+            .collect(),
+        wallet_passes: data.wallet_passes.len(),
+        shared_names: shared.names.into_iter().collect(),
+        shared_records: shared.unnamed,
         retained: retained.names(),
         limited_to_venues: customer.is_limited_to_venues(),
     }))
@@ -203,8 +232,9 @@ async fn review_erasure(
 
 /// Erase a customer
 ///
-/// For owners and managers. Deletes the customer's details, renewals and reservations, and removes their name and e-mail
-/// address from their bookings. Tickets stay valid. Invoices and open debts defer a part, as the review's `retained` states.
+/// For owners and managers. Deletes the customer's details, renewals, reservations, conversations and waiting list entries,
+/// and removes their name and e-mail address from their bookings and received tickets. Tickets stay valid. Invoices and open
+/// debts defer a part, as the review's `retained` states.
 /// If a venue does not respond, the request fails with `result-incomplete` and changes nothing.
 #[utoipa::path(
     post, operation_id = "erase_customer", path = routes::CUSTOMER_ERASURE_POST.path, tag = "organizing",

@@ -46,8 +46,8 @@ type KeyedHash = [u8; 32];
 /// One erasure, as the archive stores it. Times are in Unix milliseconds.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) enum Erasure {
-    /// Orders were anonymized or receipts were redacted. The encoded command is kept whole, because it also selects
-    /// whose data is erased. It contains no personal data.
+    /// Orders were anonymized, receipts were redacted or one conversation was deleted. The encoded command is kept whole,
+    /// because it also selects whose data is erased. It contains no personal data.
     Ledger { at_ms: u64, command: Bytes },
     /// An account was deleted.
     Account {
@@ -148,6 +148,9 @@ impl Erasure {
         if let Some((_key, support::Command::ForgetGuest { guest, .. })) = Support::asked(command) {
             return Some(Self::Conversations { at_ms, guest: keyed_hash(hash_key, *guest) });
         }
+        if let Some((_key, removal @ support::Command::Remove { .. })) = Support::asked(command) {
+            return Some(Self::Ledger { at_ms, command: Support::command(None, removal.clone()).encode() });
+        }
         let Command::Ledger(request) = command else { return None };
         Some(Self::Ledger { at_ms, command: request.command.erasure_to_repeat()?.with_key(None).encode() })
     }
@@ -162,6 +165,8 @@ fn describe_other(command: &Bytes) -> (&'static str, String) {
         && let marquee_ledger::customers::CustomerRef::Id(id) = erasure.customer
     {
         ("erased customer", id.to_string())
+    } else if matches!(command, marquee_ledger::Command::Customer(_)) {
+        ("deleted a reservation", String::new())
     } else if matches!(command, marquee_ledger::Command::Package(_)) {
         ("deleted a renewal", String::new())
     } else if matches!(command, marquee_ledger::Command::Office(..)) {

@@ -44,6 +44,9 @@ pub enum DirectSubject {
     /// A notice to an account that its password was changed.
     #[stored(since = 22)]
     PasswordChanged(AccountId),
+    /// The link with which a guest downloads or erases their data. It expires at this time, in Unix milliseconds.
+    #[stored(since = 23)]
+    PersonalDataLink(u64),
 }
 
 /// The start or end of a problem with a venue's box office node.
@@ -124,6 +127,7 @@ impl DirectSubject {
             | Self::HostName(..)
             | Self::LostPaymentRefunded(..)
             | Self::PasswordChanged(_)
+            | Self::PersonalDataLink(_)
             | Self::BoxOffice(..) => None,
         }
     }

@@ -45,7 +45,7 @@ customer-upcoming = { $count ->
     [one] { $count } Ticket für einen künftigen Termin
    *[other] { $count } Tickets für künftige Termine
 }
-customer-erase-words = Die Angaben oben werden gelöscht, und Name, E-Mail-Adresse und Antworten werden aus den Buchungen entfernt. Die Beträge bleiben in Ihrer Buchhaltung. Als Gast angelegte Einträge auf Ihren Wartelisten für Ticketangebote werden gelöscht. Das Konto des Kunden, andere Wartelisteneinträge, Support-Anfragen, von anderen übertragene Tickets und die Daten anderer Anbieter bleiben. Das lässt sich nicht rückgängig machen.
+customer-erase-words = Die Angaben oben werden gelöscht, und Name, E-Mail-Adresse, Antworten und Werbeeinwilligung werden aus den Buchungen und erhaltenen Tickets entfernt. Auch die Support-Anfragen zu Ihren Veranstaltungen und die Einträge auf Ihren Wartelisten werden gelöscht. Die Beträge bleiben in Ihrer Buchhaltung. Das lässt sich nicht rückgängig machen.
 customer-erase-tickets = { $count ->
     [one] { $count } Ticket für einen künftigen Termin bleibt gültig. Sie können es aber nicht mehr über den Namen finden und den Kunden nicht mehr benachrichtigen.
    *[other] { $count } Tickets für künftige Termine bleiben gültig. Sie können sie aber nicht mehr über den Namen finden und den Kunden nicht mehr benachrichtigen.
@@ -58,6 +58,16 @@ customer-erase-limited = Dies betrifft nur Ihre Spielstätten. Soll der Kunde ü
 customer-retained-contact = Eine Buchung mit offener Zahlung, Erstattung oder Reklamation behält Name und E-Mail-Adresse, bis diese erledigt ist.
 customer-retained-invoice = Ausgestellte Rechnungen behalten ihren Empfänger bis zum Ende der gesetzlichen Aufbewahrungsfrist.
 customer-retained-count = Die Tickets zählen bis zum Verkaufsende unter einem Pseudonym zum Ticketlimit.
+customer-erase-counts = Alles, was gelöscht wird
+customer-remaining = Daten, die bleiben
+customer-remaining-name = Einträge auf den Namen { $name } bleiben, weil sie nur dieselbe E-Mail-Adresse haben.
+customer-remaining-unnamed = { $count ->
+    [one] { $count } Eintrag ohne Namen (Warteliste, Ticket oder Anfrage) bleibt, weil mehrere Personen die E-Mail-Adresse nutzen.
+   *[other] { $count } Einträge ohne Namen (Warteliste, Ticket oder Anfrage) bleiben, weil mehrere Personen die E-Mail-Adresse nutzen.
+}
+customer-remaining-payers = Buchungen, die eine andere Person bezahlt hat, behalten deren Daten.
+customer-remaining-account = Ein Konto und die Daten anderer Anbieter können Sie nicht löschen. Das kann der Kunde selbst auf dieser Website.
+customer-remaining-copies = Datensicherungen enthalten eine Kopie, bis sie ablaufen, und der Zahlungsdienst führt eigene Aufzeichnungen. Abbestellungen bleiben unter einem Pseudonym gespeichert, damit sie weiter gelten.
 customer-erase-confirm = Endgültig löschen
 customer-erased = Kunde gelöscht
 customer-erased-words = Die Daten des Kunden wurden gelöscht. Daten, die vorerst aufbewahrt werden müssen, werden später automatisch gelöscht.

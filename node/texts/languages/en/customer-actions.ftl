@@ -45,7 +45,7 @@ customer-upcoming = { $count ->
     [one] { $count } upcoming ticket
    *[other] { $count } upcoming tickets
 }
-customer-erase-words = This deletes the details above, and removes the customer’s name, e-mail address and answers from their bookings. Amounts stay in your books. Their guest entries on your waiting lists for ticket offers are deleted. Their account, other waiting list entries, support conversations, tickets that others transferred to them and other sellers’ records stay. You cannot undo this.
+customer-erase-words = This deletes the details above, and removes the customer’s name, e-mail address, answers and marketing consent from their bookings and received tickets. It also deletes their support conversations about your events and their entries on your waiting lists. Amounts stay in your books. You cannot undo this.
 customer-erase-tickets = { $count ->
     [one] { $count } upcoming ticket stays valid, but you can no longer find it by name or notify the customer.
    *[other] { $count } upcoming tickets stay valid, but you can no longer find them by name or notify the customer.
@@ -58,6 +58,16 @@ customer-erase-limited = This covers only your venues. To erase the customer eve
 customer-retained-contact = A booking with an open payment, refund or dispute keeps its name and e-mail address until that is settled.
 customer-retained-invoice = Issued invoices keep their recipient until their legal retention period ends.
 customer-retained-count = The tickets count toward the ticket limit under a pseudonym until the sale ends.
+customer-erase-counts = Everything that is erased
+customer-remaining = Data that stays
+customer-remaining-name = Records under the name { $name } stay, because they only share the e-mail address.
+customer-remaining-unnamed = { $count ->
+    [one] { $count } waiting list entry, ticket or conversation without a name stays, because several people share the e-mail address.
+   *[other] { $count } waiting list entries, tickets or conversations without a name stay, because several people share the e-mail address.
+}
+customer-remaining-payers = Bookings that another person has paid keep that person’s data.
+customer-remaining-account = An account and other sellers’ records are not yours to erase. The customer can erase them on this site.
+customer-remaining-copies = Backups keep a copy until they expire, and the payment provider keeps its own records. Opt-outs stay under a pseudonym, so that they still apply.
 customer-erase-confirm = Erase permanently
 customer-erased = Customer erased
 customer-erased-words = The customer’s data was erased. Any data that must be retained for now is erased automatically later.

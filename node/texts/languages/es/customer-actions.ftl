@@ -45,7 +45,7 @@ customer-upcoming = { $count ->
     [one] { $count } entrada para una fecha futura
    *[other] { $count } entradas para fechas futuras
 }
-customer-erase-words = Se eliminan los datos anteriores y se quitan de las reservas el nombre, la dirección de correo y las respuestas del cliente. Los importes permanecen en su contabilidad. Se eliminan sus inscripciones como invitado en las listas de espera con oferta de entradas que usted gestiona. Se conservan la cuenta del cliente, sus demás inscripciones en listas de espera, sus consultas de soporte, las entradas que otros le transfirieron y los datos de otros vendedores. No se puede deshacer.
+customer-erase-words = Se eliminan los datos anteriores y se quitan de las reservas y de las entradas recibidas el nombre, la dirección de correo, las respuestas y el consentimiento de marketing del cliente. También se eliminan sus consultas de soporte sobre los eventos que usted organiza y sus inscripciones en las listas de espera de estos. Los importes permanecen en su contabilidad. No se puede deshacer.
 customer-erase-tickets = { $count ->
     [one] { $count } entrada futura sigue siendo válida, pero ya no podrá buscarla por nombre ni avisar al cliente.
    *[other] { $count } entradas futuras siguen siendo válidas, pero ya no podrá buscarlas por nombre ni avisar al cliente.
@@ -58,6 +58,16 @@ customer-erase-limited = Esto solo abarca sus recintos. Para borrar al cliente e
 customer-retained-contact = Una reserva con un pago, reembolso o disputa pendiente conserva el nombre y la dirección de correo hasta que se resuelva.
 customer-retained-invoice = Las facturas emitidas conservan su destinatario hasta que finalice el plazo legal de conservación.
 customer-retained-count = Las entradas cuentan para el límite de entradas bajo un seudónimo hasta que termine la venta.
+customer-erase-counts = Todo lo que se borra
+customer-remaining = Datos que se conservan
+customer-remaining-name = Los registros a nombre de { $name } se conservan, porque solo comparten la dirección de correo.
+customer-remaining-unnamed = { $count ->
+    [one] Se conserva { $count } registro sin nombre (lista de espera, entrada o consulta), porque varias personas comparten la dirección de correo.
+   *[other] Se conservan { $count } registros sin nombre (lista de espera, entrada o consulta), porque varias personas comparten la dirección de correo.
+}
+customer-remaining-payers = Las reservas pagadas por otra persona conservan los datos de esa persona.
+customer-remaining-account = Usted no puede borrar una cuenta ni los datos de otros vendedores. El cliente puede hacerlo en este sitio.
+customer-remaining-copies = Las copias de seguridad guardan una copia hasta que caducan, y el proveedor de pagos conserva sus propios registros. Las bajas se conservan con un seudónimo para que sigan vigentes.
 customer-erase-confirm = Borrar definitivamente
 customer-erased = Cliente borrado
 customer-erased-words = Los datos del cliente se han borrado. Los que deban conservarse por ahora se borrarán automáticamente más adelante.

@@ -43,6 +43,7 @@ use crate::messaging::labels::labeled_below;
 use crate::orders::purchase_details::PurchaseDetails;
 use crate::orders::receipt::{EmailArtwork, EmailReceipt};
 use crate::packages::renewal_emails::compose_renewal;
+use crate::privacy::guest::compose_link_email;
 use crate::tickets::embedded_tickets::EmbeddedTicket;
 use crate::transfers::emails::tickets_transferred_to;
 
@@ -241,6 +242,9 @@ impl MessageComposer {
                 compose_email_confirmation(&self.0, texts, *id, &draft.to).await?
             }
             DirectSubject::PasswordChanged(_account) => Some(self.compose_password_notice(texts)),
+            DirectSubject::PersonalDataLink(until_ms) => {
+                compose_link_email(&self.0, texts, &draft.to, *until_ms)
+            }
             DirectSubject::HostName(id, host, notice) => {
                 Some(self.compose_host_notice(texts, *id, host, *notice))
             }

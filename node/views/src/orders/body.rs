@@ -184,6 +184,13 @@ pub struct BankTransferBody {
     amount_received: MoneyBody,
 }
 
+impl OrderBody {
+    /// Removes the link with which anybody could complete a pending payment.
+    pub(crate) fn remove_payment_url(&mut self) {
+        self.payment.url = None;
+    }
+}
+
 impl BankTransferBody {
     /// Returns the payment instructions, or `None` if no bank transfer is due.
     pub fn for_order(selling: &SalesService, order: &Order) -> Option<Self> {

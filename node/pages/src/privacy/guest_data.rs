@@ -1,0 +1,129 @@
+//! `/personal-data/{token}`: the page of the e-mailed link, on which a guest downloads or erases all their data.
+
+use askama::Template;
+use axum::extract::Path;
+use axum::http::StatusCode;
+use axum::response::Response;
+use marquee_ledger::privacy::erasure::RetainedData;
+use marquee_services::privacy::inventory::PersonalData;
+use marquee_services::privacy::mailbox_link;
+use marquee_services::privacy::mailbox_link::GuestData;
+use marquee_services::problem::{Problem, kinds};
+use marquee_views::privacy::guest::{link_path, render_export};
+
+use crate::site::page_context::{EmptyForm, NavItem, PageContext, PageLayout, PostedForm};
+
+#[derive(Template)]
+#[template(path = "privacy/guest_data.html")]
+struct GuestDataPage {
+    frame: PageLayout,
+    here: String,
+    email: String,
+    counts: Vec<RecordCount>,
+    retained: RetainedData,
+    is_incomplete: bool,
+    is_erased: bool,
+}
+
+#[derive(Template)]
+#[template(path = "privacy/expired_link.html")]
+struct ExpiredLinkPage {
+    frame: PageLayout,
+}
+
+/// The number of a person's records of one kind.
+pub(super) struct RecordCount {
+    /// The key of the kind's name.
+    pub(super) label: &'static str,
+    pub(super) count: usize,
+}
+
+pub(crate) async fn show_data(
+    page_context: PageContext,
+    Path(token): Path<String>,
+) -> Result<Response, Problem> {
+    let result = mailbox_link::review(&page_context.context(), &token).await;
+    respond(&page_context, result, |guest| render(&page_context, &token, &guest, false))
+}
+
+pub(crate) async fn erase_data(
+    page_context: PageContext,
+    Path(token): Path<String>,
+    _posted: PostedForm<EmptyForm>,
+) -> Result<Response, Problem> {
+    let result = mailbox_link::erase(&page_context.context(), &token).await;
+    respond(&page_context, result, |guest| render(&page_context, &token, &guest, true))
+}
+
+pub(crate) async fn download_data(
+    page_context: PageContext,
+    Path(token): Path<String>,
+) -> Result<Response, Problem> {
+    let result = mailbox_link::download(&page_context.context(), &token).await;
+    respond(&page_context, result, |guest| render_export(&page_context.app, guest))
+}
+
+/// Counts the records of each kind that the person has.
+pub(super) fn count_records(data: &PersonalData) -> Vec<RecordCount> {
+    let PersonalData {
+        orders,
+        received_tickets,
+        renewals,
+        reservations,
+        customers,
+        conversations,
+        waitlist_entries,
+        wallet_passes,
+        email_records: _,
+        gaps: _,
+    } = data;
+    let attempts = orders.iter().filter(|order| order.is_unpaid_attempt()).count();
+    let counts = [
+        ("personal-data-bookings", orders.len() - attempts),
+        ("personal-data-attempts", attempts),
+        ("personal-data-tickets", received_tickets.len()),
+        ("personal-data-renewals", renewals.len()),
+        ("personal-data-reservations", reservations.len()),
+        ("personal-data-customers", customers.len()),
+        ("personal-data-conversations", conversations.len()),
+        ("personal-data-waitlists", waitlist_entries.len()),
+        ("personal-data-passes", wallet_passes.len()),
+    ];
+    counts
+        .into_iter()
+        .filter(|(_label, count)| *count > 0)
+        .map(|(label, count)| RecordCount { label, count })
+        .collect()
+}
+
+/// Offers a new link in place of an expired one.
+fn respond<T>(
+    page_context: &PageContext,
+    result: Result<T, Problem>,
+    render: impl FnOnce(T) -> Result<Response, Problem>,
+) -> Result<Response, Problem> {
+    match result {
+        Err(problem) if problem.code() == kinds::NOT_FOUND.code => {
+            let frame = page_context.layout_for_path(NavItem::Bookings, "");
+            page_context.render_with_status(StatusCode::NOT_FOUND, &ExpiredLinkPage { frame })
+        }
+        result => render(result?),
+    }
+}
+
+fn render(
+    page_context: &PageContext,
+    token: &str,
+    guest: &GuestData,
+    is_erased: bool,
+) -> Result<Response, Problem> {
+    page_context.render(&GuestDataPage {
+        frame: page_context.layout_for_path(NavItem::Bookings, ""),
+        here: link_path(token),
+        email: guest.email.to_string(),
+        counts: count_records(&guest.data),
+        retained: guest.retained,
+        is_incomplete: !guest.data.gaps.is_empty(),
+        is_erased,
+    })
+}
