@@ -200,7 +200,7 @@ async fn a_deleted_account_leaves_no_review() {
             let page = browser.get("/account").await;
             let gone =
                 browser.submit_once(&page, "/account/deletion", &[("current_password", PASSWORD)]).await;
-            assert_eq!(gone.header("location"), "/");
+            assert_eq!(gone.header("location"), "/account-deleted?retained=");
         } else {
             let gone = delete(&show, "/v1/accounts/me", &ann, &json!({"current_password": PASSWORD})).await;
             assert_eq!(gone.status, 204);

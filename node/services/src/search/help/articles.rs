@@ -301,7 +301,7 @@ pub(super) const ALL: &[HelpArticle] = &[
         title: "help-account",
         paragraphs: &[
             link("help-account-words", "/account"),
-            link("help-account-guest", "/personal-data"),
+            link("help-account-guest", "/personal-data").needing_mail(),
             link("help-account-change", "/account"),
         ],
         keywords: "keywords-account",

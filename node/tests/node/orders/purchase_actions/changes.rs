@@ -425,7 +425,7 @@ pub(super) async fn erase(theater: &Theater, purchase: &mut Purchase, item: usiz
         assert_has(&result, &["We have recorded your request."]);
         return Ok(());
     }
-    assert_has(&result, &["Your personal data has been erased."]);
+    assert_has(&result, &["Your personal data has been erased from this booking."]);
     let search = format!("/organizer/orders?q={}", purchase.buyer().email);
     assert_eq!(texts(&expect_page(&mut theater.staff_browser(), &search).await, "order"), [""; 0]);
     purchase.buyer = None;
