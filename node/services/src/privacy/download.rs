@@ -95,8 +95,7 @@ impl Download {
 
 /// Returns the data that erasing a list would leave in its orders for now.
 pub(crate) async fn read_retained(replica: &Replica, data: &PersonalData) -> (RetainedData, Gaps) {
-    let orders = data.orders.iter().chain(data.customers.iter().flat_map(|stored| &stored.other_orders));
-    let ids = orders.map(|order| order.id).collect();
+    let ids = data.erased_orders().map(|order| order.id).collect();
     let (buyer, gaps) = read_buyer_data(replica, ids).await;
     (buyer.retained, gaps)
 }

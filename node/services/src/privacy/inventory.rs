@@ -5,6 +5,7 @@
 
 use std::collections::BTreeSet;
 
+use marquee_ledger::customers::contact::ContactDetails;
 use marquee_ledger::customers::{Customer, CustomerCommand};
 use marquee_ledger::orders::order::Buyer;
 use marquee_ledger::packages::{Package, Renewal};
@@ -18,6 +19,7 @@ use marquee_state::messages::{WaitlistEntry, WaitlistMember};
 use marquee_state::wallets::RegistrationKey;
 use serde::{Deserialize, Serialize};
 
+use crate::sales::SalesService;
 use crate::support::queries::ConversationThread;
 
 /// The records of one person that a request covers. They contain secrets, which must not be rendered.
@@ -141,6 +143,33 @@ impl PersonalData {
             && conversations.is_empty()
             && waitlist_entries.is_empty()
             && wallet_passes.is_empty()
+    }
+
+    /// Returns each name and e-mail address under which a seller knows the person, with the details stored beside it.
+    #[must_use]
+    pub fn identities(&self, selling: &SalesService) -> Vec<(OrganizationId, Buyer, ContactDetails)> {
+        let buyers = self.erased_orders().map(|order| (order, &order.buyer));
+        let holders = self.received_tickets.iter().map(|ticket| (&ticket.order, &ticket.person));
+        let mut identities = Vec::new();
+        for (order, person) in buyers.chain(holders) {
+            let seller = selling.performance_seller(order.performance);
+            identities.extend(seller.map(|seller| (seller, person.clone(), ContactDetails::default())));
+        }
+        for (package, renewal) in self.renewals.iter().filter_map(|stored| stored.details.as_ref()) {
+            identities.push((package.seller, renewal.buyer.clone(), renewal.contact.clone()));
+        }
+        for StoredCustomer { customer, .. } in &self.customers {
+            for email in std::iter::once(&customer.email).chain(&customer.other_emails) {
+                let person = Buyer { name: customer.name.clone(), email: email.clone(), ..Buyer::default() };
+                identities.push((customer.seller, person, customer.contact.clone()));
+            }
+        }
+        identities
+    }
+
+    /// Returns the orders whose buyer an erasure removes.
+    pub(crate) fn erased_orders(&self) -> impl Iterator<Item = &Order> {
+        self.orders.iter().chain(self.customers.iter().flat_map(|stored| &stored.other_orders))
     }
 }
 
