@@ -95,9 +95,14 @@ impl LedgerEntry<'_> {
         let reviewed: BTreeSet<&CustomerRecord> = reviewed.iter().collect();
         for id in ids {
             let Some(customer) = self.find_customer(*id)? else { continue };
-            let has_other_id = customer.merged.iter().chain([&customer.id]).any(|id| !ids.contains(id));
-            if has_other_id || self.links_of(customer.id)?.iter().any(|record| !reviewed.contains(record)) {
+            if customer.merged.iter().chain([&customer.id]).any(|id| !ids.contains(id)) {
                 return Err(CustomerRefusal::ChangedSinceReview.into());
+            }
+            for record in self.links_of(customer.id)? {
+                // A review lists no record that names nobody.
+                if !reviewed.contains(&record) && self.person_in(record)?.is_some() {
+                    return Err(CustomerRefusal::ChangedSinceReview.into());
+                }
             }
         }
         Ok(())

@@ -159,7 +159,8 @@ impl CustomerSearch<'_> {
     async fn add_accounts(&mut self) {
         let mut found = Search::new(self.search.selling, self.search.selection.clone());
         let mut accounts: BTreeSet<AccountId> = BTreeSet::new();
-        for buyer in self.customer.own_orders().map(|order| &order.buyer) {
+        let orders: Vec<&Order> = self.customer.own_orders().collect();
+        for Order { buyer, .. } in orders {
             if let Some(account) = buyer.account
                 && let Ok(email) = buyer.email.parse::<EmailAddress>()
                 && accounts.insert(account)
