@@ -49,6 +49,9 @@ pub enum DirectSubject {
     /// it was queued, in Unix milliseconds.
     #[stored(since = 23, fields = 3)]
     SubscriberNotice(OrderId, OrderNotice, u64),
+    /// The link with which a guest downloads or erases their data. It expires at this time, in Unix milliseconds.
+    #[stored(since = 23)]
+    PersonalDataLink(u64),
 }
 
 /// The start or end of a problem with a venue's box office node.
@@ -130,6 +133,7 @@ impl DirectSubject {
             | Self::HostName(..)
             | Self::LostPaymentRefunded(..)
             | Self::PasswordChanged(_)
+            | Self::PersonalDataLink(_)
             | Self::BoxOffice(..) => None,
         }
     }
