@@ -85,6 +85,8 @@ struct CustomerErasureReview {
     other_names: Vec<String>,
     /// Ids of the tickets that others transferred or offered to the customer. They stay valid.
     received_tickets: Vec<String>,
+    /// Ids of the bookings that were handed over, and lose the customer as their donor.
+    donations: Vec<String>,
     /// Ids of the support conversations. They are deleted.
     conversations: Vec<String>,
     /// Ids of the performances whose waiting lists the customer leaves.
@@ -217,6 +219,7 @@ async fn review_erasure(
             .iter()
             .map(|held| held.order.id.ticket(held.index).to_string())
             .collect(),
+        donations: data.donations.iter().map(|donor| donor.order.to_string()).collect(),
         conversations: data.conversations.iter().map(|thread| thread.conversation.id.to_string()).collect(),
         waitlists: data
             .waitlist_entries

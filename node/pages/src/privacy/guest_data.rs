@@ -68,6 +68,7 @@ pub(super) fn count_records(data: &PersonalData) -> Vec<RecordCount> {
     let PersonalData {
         orders,
         received_tickets,
+        donations,
         renewals,
         reservations,
         customers,
@@ -82,6 +83,7 @@ pub(super) fn count_records(data: &PersonalData) -> Vec<RecordCount> {
         ("personal-data-bookings", orders.len() - attempts),
         ("personal-data-attempts", attempts),
         ("personal-data-tickets", received_tickets.len()),
+        ("personal-data-donations", donations.len()),
         ("personal-data-renewals", renewals.len()),
         ("personal-data-reservations", reservations.len()),
         ("personal-data-customers", customers.len()),

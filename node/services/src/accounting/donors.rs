@@ -8,17 +8,18 @@ use marquee_cluster::remote_query;
 use marquee_cluster::replica::{Failure, Snapshot};
 use marquee_compile_once::compile_once;
 use marquee_ledger::accounting::donors::Donor;
-use marquee_ledger::customers::is_same_text;
 use marquee_ledger::privacy::erasure::Erasure;
 use marquee_ledger::{Command, levels};
+use marquee_state::accounts::EmailAddress;
+use marquee_state::messages::has_email;
 use marquee_state::sales_index::SalesIndex;
 use serde::{Deserialize, Serialize};
 
 use crate::sales::{SalesError, SalesService};
 
-/// Fetches the donors who have one of these e-mail addresses.
+/// Fetches the donors who have an e-mail address.
 #[derive(Debug, Clone, Serialize, Deserialize)]
-struct DonorsQuery(Vec<String>);
+struct DonorsQuery(EmailAddress);
 
 remote_query!(Donors(Indexed<DonorsQuery>));
 
@@ -38,7 +39,7 @@ impl IndexQuery for DonorsQuery {
         }
         donors.retain(|donor| {
             (selection.seller.is_none() || donor.seller == selection.seller)
-                && self.0.iter().any(|email| !email.is_empty() && is_same_text(email, &donor.person.email))
+                && has_email(&donor.person, &self.0)
         });
         Ok(donors)
     }
@@ -49,19 +50,19 @@ impl IndexQuery for DonorsQuery {
 }
 
 impl SalesService {
-    /// Returns the donors who have one of these e-mail addresses, and the venues that did not respond.
+    /// Returns the donors who have an e-mail address, and the venues that did not respond.
     #[compile_once]
     pub(crate) async fn find_donors(
         &self,
         selection: &Selection,
-        emails: Vec<String>,
+        email: &EmailAddress,
     ) -> (Vec<Donor>, BTreeSet<u32>) {
         let replica = &self.0.replica;
         // During an upgrade, another group's leader may lack the query.
         if replica.feature_level() < levels::HANDOVERS {
             return (Vec::new(), BTreeSet::new());
         }
-        let (groups, gaps) = replica.query_index(selection, DonorsQuery(emails)).await;
+        let (groups, gaps) = replica.query_index(selection, DonorsQuery(email.clone())).await;
         (groups.into_iter().flatten().collect(), gaps.unreachable)
     }
 

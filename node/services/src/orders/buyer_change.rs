@@ -12,6 +12,7 @@ use marquee_state::organizations::Permission;
 use super::access::{ActingAs, authorize_order};
 use super::queries::order_list::OrderFilter;
 use crate::box_office::{office_level, read_ledger};
+use crate::messaging::email_preferences::copy_seller_opt_outs;
 use crate::sales::input::{validate_contact, validate_required_reason};
 use crate::{Problem, RequestContext};
 
@@ -110,6 +111,12 @@ pub async fn change_buyer(
     let mut change = edit.validate(context, &order, secret)?;
     if let Some(BuyerChangeKind::Correction { has_other_purchases }) = &mut change.kind {
         *has_other_purchases = Box::pin(has_bought_again(context, &order)).await;
+        // A confined box office may not read opt-outs.
+        if let Some(seller) = context.selling().performance_seller(order.performance)
+            && !context.node().is_confined_box_office()
+        {
+            copy_seller_opt_outs(context.replica(), seller, &order.buyer.email, &change.buyer.email).await?;
+        }
     }
     Ok(context.selling().change_buyer(key, change).await?)
 }
@@ -135,7 +142,8 @@ pub fn lost_data(
         order.tickets.get(usize::from(index)).is_some_and(|ticket| ticket.transferred.is_none())
     });
     let has_consent = order.choice.marketing.is_some_and(|choice| choice.is_granted);
-    let contact = &supplement.contact;
+    let mut contact = supplement.contact.clone();
+    contact.merge(&supplement.payer_contact);
     for (data, is_lost) in [
         (BuyerData::BillingAddress, details.is_some_and(|details| !details.billing_address.is_empty())),
         (BuyerData::Invoices, effects.deletes_details && has_invoice),

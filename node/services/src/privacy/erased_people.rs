@@ -12,7 +12,8 @@ use marquee_cluster::box_office::erased_people::{fetch_key, fetch_list};
 use marquee_cluster::replica::{Failure, Replica};
 use marquee_compile_once::compile_once;
 use marquee_ledger::OrganizationId;
-use marquee_ledger::customers::contact::ContactInput;
+use marquee_ledger::customers::Customer;
+use marquee_ledger::customers::contact::{ContactDetails, ContactInput};
 use marquee_ledger::orders::order::Buyer;
 use marquee_search::fold::fold;
 use marquee_state::directory::ErasedPersonRecord;
@@ -74,6 +75,23 @@ pub async fn remember_erased_people(replica: &Replica, people: Vec<ErasedPerson>
 }
 
 impl ErasedPerson {
+    pub(crate) fn new(seller: OrganizationId, buyer: &Buyer, contact: &ContactDetails) -> Self {
+        let phone = contact.phone.text.clone();
+        let address = contact.address.text.clone();
+        Self { seller, name: buyer.name.clone(), email: buyer.email.clone(), phone, address }
+    }
+
+    /// Returns one entry for each of the customer's e-mail addresses, or one without any.
+    pub(crate) fn from_customer(customer: &Customer) -> Vec<Self> {
+        let emails = std::iter::once(&customer.email).chain(&customer.other_emails);
+        let buyers = emails.map(|email| Buyer {
+            name: customer.name.clone(),
+            email: email.clone(),
+            ..Buyer::default()
+        });
+        buyers.map(|buyer| Self::new(customer.seller, &buyer, &customer.contact)).collect()
+    }
+
     fn hashes(&self, key: &[u8; 32]) -> Vec<u128> {
         let mut hashes = hash_details(key, &self.name, &self.email, &self.phone, &self.address);
         // A row may have an e-mail address without a name.

@@ -14,6 +14,7 @@ use marquee_state::messages::{self, MailboxId, WaitlistMember};
 use marquee_state::wallets::{Device, RegistrationKey};
 use marquee_state::{support, wallets};
 
+use super::erased_people::remember_erased_people;
 use super::inventory::{
     EmailRecords, PersonalData, SearchGaps, StoredRenewal, StoredReservation, WaitingPerson,
 };
@@ -111,6 +112,7 @@ impl SalesService {
         let PersonalData {
             orders,
             received_tickets,
+            donations,
             renewals,
             reservations,
             customers,
@@ -124,6 +126,7 @@ impl SalesService {
         let is_left = |account: Option<AccountId>| account.is_none() || account != options.deleted_account;
         let mut outcome = ErasureOutcome { gaps: gaps.clone(), ..ErasureOutcome::default() };
 
+        remember_erased_people(replica, data.identities(self)).await?;
         for thread in conversations {
             // The command is never rejected.
             _ = replica
@@ -136,6 +139,10 @@ impl SalesService {
         unregister_devices(replica, wallet_passes).await?;
         for ticket in received_tickets.iter().filter(|ticket| is_left(ticket.person.account)) {
             outcome.add(ticket.order.id, self.erase(&ticket.order, ticket.scope).await?);
+        }
+        for donor in donations {
+            self.erase_donor(donor).await?;
+            outcome.add(donor.order, None);
         }
 
         let mut orders: Vec<&Order> =

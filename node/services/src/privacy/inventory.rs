@@ -5,6 +5,7 @@
 
 use std::collections::BTreeSet;
 
+use marquee_ledger::accounting::donors::Donor;
 use marquee_ledger::customers::contact::ContactDetails;
 use marquee_ledger::customers::{Customer, CustomerCommand};
 use marquee_ledger::orders::order::Buyer;
@@ -19,6 +20,7 @@ use marquee_state::messages::{WaitlistEntry, WaitlistMember};
 use marquee_state::wallets::RegistrationKey;
 use serde::{Deserialize, Serialize};
 
+use super::erased_people::ErasedPerson;
 use crate::sales::SalesService;
 use crate::support::queries::ConversationThread;
 
@@ -29,6 +31,8 @@ pub struct PersonalData {
     pub orders: Vec<Order>,
     /// The tickets that others transferred or offered to the person.
     pub received_tickets: Vec<ReceivedTicket>,
+    /// The donations of orders that the person has handed over.
+    pub donations: Vec<Donor>,
     /// Season ticket renewals.
     pub renewals: Vec<StoredRenewal>,
     /// Open reservations.
@@ -126,6 +130,7 @@ impl PersonalData {
         let Self {
             orders,
             received_tickets,
+            donations,
             renewals,
             reservations,
             customers,
@@ -137,6 +142,7 @@ impl PersonalData {
         } = self;
         orders.is_empty()
             && received_tickets.is_empty()
+            && donations.is_empty()
             && renewals.is_empty()
             && reservations.is_empty()
             && customers.is_empty()
@@ -146,23 +152,23 @@ impl PersonalData {
     }
 
     /// Returns each name and e-mail address under which a seller knows the person, with the details stored beside it.
-    #[must_use]
-    pub fn identities(&self, selling: &SalesService) -> Vec<(OrganizationId, Buyer, ContactDetails)> {
+    pub(crate) fn identities(&self, selling: &SalesService) -> Vec<ErasedPerson> {
+        let no_details = ContactDetails::default();
         let buyers = self.erased_orders().map(|order| (order, &order.buyer));
         let holders = self.received_tickets.iter().map(|ticket| (&ticket.order, &ticket.person));
         let mut identities = Vec::new();
         for (order, person) in buyers.chain(holders) {
             let seller = selling.performance_seller(order.performance);
-            identities.extend(seller.map(|seller| (seller, person.clone(), ContactDetails::default())));
+            identities.extend(seller.map(|seller| ErasedPerson::new(seller, person, &no_details)));
+        }
+        for Donor { seller, person, .. } in &self.donations {
+            identities.extend(seller.map(|seller| ErasedPerson::new(seller, person, &no_details)));
         }
         for (package, renewal) in self.renewals.iter().filter_map(|stored| stored.details.as_ref()) {
-            identities.push((package.seller, renewal.buyer.clone(), renewal.contact.clone()));
+            identities.push(ErasedPerson::new(package.seller, &renewal.buyer, &renewal.contact));
         }
-        for StoredCustomer { customer, .. } in &self.customers {
-            for email in std::iter::once(&customer.email).chain(&customer.other_emails) {
-                let person = Buyer { name: customer.name.clone(), email: email.clone(), ..Buyer::default() };
-                identities.push((customer.seller, person, customer.contact.clone()));
-            }
+        for stored in &self.customers {
+            identities.extend(ErasedPerson::from_customer(&stored.customer));
         }
         identities
     }

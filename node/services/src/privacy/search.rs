@@ -10,6 +10,7 @@ use marquee_cluster::queries::RemoteQuery;
 use marquee_cluster::queries::indexed::{Gaps, Selection};
 use marquee_cluster::replica::{Failure, Replica};
 use marquee_compile_once::compile_once;
+use marquee_ledger::accounting::donors::Donor;
 use marquee_ledger::{AccountId, Order, OrderId, OrganizationId, PerformanceId, levels};
 use marquee_replication::GroupId;
 use marquee_state::accounts::EmailAddress;
@@ -107,6 +108,13 @@ impl<'a> Search<'a> {
         let (groups, gaps) = self.replica().query_index(&self.selection, query).await;
         self.skip_venues(gaps.unreachable);
         groups.into_iter().flatten().collect()
+    }
+
+    /// Returns the donors who have an e-mail address. It adds none to the list.
+    pub(crate) async fn find_donors(&mut self, email: &EmailAddress) -> Vec<Donor> {
+        let (donors, unreachable) = self.selling.find_donors(&self.selection, email).await;
+        self.skip_venues(unreachable);
+        donors
     }
 
     /// Adds the waiting parties of an e-mail address, and the reservations whose payment link went to it.

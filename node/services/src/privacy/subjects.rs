@@ -91,6 +91,9 @@ impl SalesService {
         if account.address.is_proved {
             search.add_mailbox(&account.email, MailboxRequest::Account(id, self.0.replica.now_ms())).await?;
             search.data.orders.sort_by_key(|order| Reverse(order.id));
+        } else {
+            search.data.donations = search.find_donors(&account.email).await;
+            search.data.donations.retain(|donor| donor.person.account == Some(id));
         }
         search.add_conversations(&account.email, Some(id)).await;
         search.add_notified_entries(vec![WaitlistMember::Account(id)]).await;
@@ -217,6 +220,11 @@ impl Search<'_> {
     #[compile_once]
     async fn add_mailbox(&mut self, email: &EmailAddress, request: MailboxRequest) -> Result<(), Failure> {
         self.add_guest_orders(email, request).await?;
+        for donor in self.find_donors(email).await {
+            if request.covers_owner(donor.person.account) && donor.order.millis() <= request.until_ms() {
+                self.data.donations.push(donor);
+            }
+        }
 
         let query = SubscriberQuery::new(email.clone());
         let (groups, gaps) = self.replica().query_index(&self.selection, query).await;

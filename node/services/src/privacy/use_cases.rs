@@ -144,6 +144,7 @@ pub(crate) async fn prepare_account_erasure(
     let PersonalData {
         orders,
         received_tickets,
+        donations,
         renewals,
         reservations,
         customers,
@@ -159,6 +160,7 @@ pub(crate) async fn prepare_account_erasure(
     let mut venues: BTreeSet<u32> = gaps.venues.clone();
     venues.extend(guest_orders.map(|order| order.id.partition()));
     venues.extend(guest_tickets.map(|ticket| ticket.order.id.partition()));
+    venues.extend(donations.iter().map(|donor| donor.order.partition()));
     venues.extend(renewals.iter().map(|renewal| renewal.package.partition()));
     venues.extend(reservations.iter().map(|held| held.id.partition()));
     venues.extend(customers.iter().map(|stored| stored.customer.id.partition()));

@@ -5,6 +5,7 @@ use marquee_ledger::orders::order::Buyer;
 use marquee_services::privacy::erased_people::{ErasedPerson, remember_erased_people};
 use serde_json::json;
 
+use crate::box_office::open_till;
 use crate::fixtures::sales_fixture::{ORGANIZER, STRANGER, SalesFixture};
 use crate::imports::orders::{order_of, upload};
 use crate::packages::pages::{IMPORTING, SUBSCRIBERS, Season};
@@ -65,5 +66,17 @@ async fn an_erased_subscriber_is_skipped() {
         assert_eq!(result["counts"], json!({"new": new, "imported": imported, "skipped": 1}), "{result}");
         assert_eq!(result["erased_lines"], json!([2]));
     }
+    show.close().await;
+}
+
+#[tokio::test]
+async fn erasing_a_customer_keeps_them_out_of_imports() {
+    let show = Box::pin(SalesFixture::without_webhooks()).await;
+    let (_office, seller, _clerk) = open_till(&show).await;
+    let header = "order,barcode,seat,price,status,name,phone";
+    upload(&show, "", &format!("{header}\n1,001,A1,9,paid,Ada King,555 0100\n")).await;
+    seller.post(&format!("customers/{}/erasure", order_of(&show, "001").id), json!({})).await;
+    let result = upload(&show, "", &format!("{header}\n2,002,A2,9,paid,Ada King,555-0100\n")).await;
+    assert_eq!(result["erased_lines"], json!([2]), "{result}");
     show.close().await;
 }

@@ -360,6 +360,8 @@ async fn imported_subscribers_can_export_and_erase_their_data() {
     wait_until(async || season.seats().await == "ffffffkfff").await;
     let list = organizer_browser(&show.house).get(&format!("/organizer{package}/renewals")).await;
     assert_shows(&list, 200, &["count-open\">1<", "count-released\">0<"]);
+    assert_eq!(season.import(&package, "", SUBSCRIBERS).await["erased_lines"], json!([2, 4]));
+    assert_eq!(season.seats().await, "ffffffkfff");
     show.close().await;
 }
 

@@ -61,6 +61,7 @@ personal-data-none = Unter { $email } wurden keine Gastdaten gefunden.
 personal-data-bookings = Buchungen
 personal-data-attempts = Erfolglose Zahlungsversuche
 personal-data-tickets = Von anderen erhaltene Tickets
+personal-data-donations = Spenden in Buchungen, die übergeben wurden
 personal-data-renewals = Abo-Verlängerungen
 personal-data-reservations = Reservierungen
 personal-data-customers = Kundendatensätze bei Spielstätten

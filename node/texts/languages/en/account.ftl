@@ -63,6 +63,7 @@ personal-data-none = No guest data was found under { $email }.
 personal-data-bookings = Bookings
 personal-data-attempts = Unsuccessful payment attempts
 personal-data-tickets = Tickets received from others
+personal-data-donations = Donations in bookings that were handed over
 personal-data-renewals = Season ticket renewals
 personal-data-reservations = Reservations
 personal-data-customers = Customer records at venues

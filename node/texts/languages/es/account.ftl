@@ -61,6 +61,7 @@ personal-data-none = No se han encontrado datos de invitado con { $email }.
 personal-data-bookings = Compras
 personal-data-attempts = Intentos de pago fallidos
 personal-data-tickets = Entradas recibidas de otras personas
+personal-data-donations = Donativos de reservas traspasadas
 personal-data-renewals = Renovaciones de abono
 personal-data-reservations = Reservas pendientes de pago
 personal-data-customers = Fichas de cliente en recintos

@@ -61,6 +61,7 @@ personal-data-none = Aucune donnée d’invité n’a été trouvée sous { $ema
 personal-data-bookings = Réservations
 personal-data-attempts = Tentatives de paiement échouées
 personal-data-tickets = Billets reçus d’autres personnes
+personal-data-donations = Dons dans des réservations cédées
 personal-data-renewals = Renouvellements d’abonnement
 personal-data-reservations = Réservations à régler
 personal-data-customers = Fiches client dans les lieux

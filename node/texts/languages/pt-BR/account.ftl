@@ -61,6 +61,7 @@ personal-data-none = Nenhum dado de convidado foi encontrado com { $email }.
 personal-data-bookings = Pedidos
 personal-data-attempts = Tentativas de pagamento sem sucesso
 personal-data-tickets = Ingressos recebidos de outras pessoas
+personal-data-donations = Doações em reservas repassadas
 personal-data-renewals = Renovações de assinatura
 personal-data-reservations = Reservas
 personal-data-customers = Cadastros de cliente em locais

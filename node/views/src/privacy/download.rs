@@ -34,6 +34,8 @@ pub(crate) struct RecordsBody {
     tickets: Vec<TicketDetailsBody>,
     /// The tickets that were offered to the person, and not accepted yet.
     ticket_offers: Vec<ExportedOffer>,
+    /// The donations of bookings that were handed over to another person.
+    donations: Vec<ExportedDonation>,
     /// The receipts, invoices and credit notes of the person's own bookings.
     documents: Vec<BillingDocumentBody>,
     /// Season ticket renewals.
@@ -80,6 +82,17 @@ struct ExportedOffer {
     name: String,
     #[serde(flatten)]
     performance: ExportedPerformance,
+}
+
+/// The donor of a booking that has another buyer now.
+#[derive(Serialize, ToSchema)]
+struct ExportedDonation {
+    /// The booking that has the donation.
+    booking_id: String,
+    /// The donor's name; may be empty.
+    name: String,
+    /// The donor's e-mail address.
+    email: String,
 }
 
 /// An open reservation.
@@ -133,6 +146,7 @@ pub(crate) fn render_download(
     let PersonalData {
         orders,
         received_tickets,
+        donations,
         renewals,
         reservations,
         // The caller renders the details that its reader may see.
@@ -155,6 +169,11 @@ pub(crate) fn render_download(
         name: offer.person.name.clone(),
         performance: ExportedPerformance::new(app, offer.order.performance),
     });
+    let donations = donations.iter().map(|donor| ExportedDonation {
+        booking_id: donor.order.to_string(),
+        name: donor.person.name.clone(),
+        email: donor.person.email.clone(),
+    });
     let reservations = reservations.iter().map(|held| ExportedReservation {
         id: held.id.to_string(),
         name: held.name.clone(),
@@ -164,6 +183,7 @@ pub(crate) fn render_download(
     let records = RecordsBody {
         tickets: tickets.collect::<Result<_, _>>()?,
         ticket_offers: offers.collect(),
+        donations: donations.collect(),
         documents: download
             .buyer
             .documents

@@ -122,6 +122,7 @@ fn version_of(customer: &CustomerProfile, data: &PersonalData) -> String {
     let records = [&customer.records.all, &customer.records.paid_by_others].map(BTreeSet::from_iter);
     let tickets = data.received_tickets.iter().map(|ticket| ticket.order.id.ticket(ticket.index).0);
     let mut ids: BTreeSet<u128> = data.orders.iter().map(|order| order.id.0).chain(tickets).collect();
+    ids.extend(data.donations.iter().map(|donor| donor.order.0));
     ids.extend(data.conversations.iter().map(|thread| thread.conversation.id.0));
     ids.extend(data.waitlist_entries.iter().map(|(performance, _entry)| performance.0));
     blake3::hash(format!("{records:?} {ids:?}").as_bytes()).to_hex()[..32].to_owned()

@@ -120,7 +120,7 @@ impl CustomerSearch<'_> {
         Ok(())
     }
 
-    /// Adds the declined attempts, received tickets, conversations and waitlist entries of one e-mail address.
+    /// Adds the declined attempts, received tickets, donations, conversations and waitlist entries of one e-mail address.
     async fn add_mailbox(&mut self, email: &EmailAddress) {
         let mut found = Search::new(self.search.selling, self.search.selection.clone());
         let mut orders = found.find_orders(email, Vec::new()).await;
@@ -129,6 +129,7 @@ impl CustomerSearch<'_> {
         found.add_conversations(email, None).await;
         found.add_notified_entries(vec![WaitlistMember::Guest(email.clone())]).await;
         let customers = found.find_customers(email).await;
+        let donors = found.find_donors(email).await;
 
         let seller = self.customer.grant.organization;
         let customers = customers.iter().map(|found| &found.customer).filter(|known| known.seller == seller);
@@ -150,6 +151,11 @@ impl CustomerSearch<'_> {
                 && listed.insert(order.id)
             {
                 self.search.data.orders.push(order);
+            }
+        }
+        for donor in donors {
+            if self.claims(&donor.person.name, is_shared) {
+                self.search.data.donations.push(donor);
             }
         }
         self.take_from(found.data, is_shared);
