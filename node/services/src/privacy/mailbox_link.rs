@@ -111,7 +111,7 @@ fn verify(context: &RequestContext, token: &str) -> Result<EmailAddress, Problem
     let parse = || {
         let bytes = cipher(context.node().request_secret()).decrypt(PURPOSE, token)?;
         let (until_ms, email) = bytes.split_first_chunk()?;
-        let email = std::str::from_utf8(email).ok()?.parse().ok()?;
+        let email: EmailAddress = std::str::from_utf8(email).ok()?.parse().ok()?;
         (context.now_ms() < u64::from_be_bytes(*until_ms)).then_some(email)
     };
     parse().ok_or_else(|| Problem::new(kinds::NOT_FOUND))
