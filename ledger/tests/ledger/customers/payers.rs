@@ -1,5 +1,6 @@
 //! A relative pays a subscriber's renewal.
 
+use marquee_ledger::orders::buyer_change::BuyerChangeKind;
 use marquee_ledger::box_office::till_basket::BasketItem;
 use marquee_ledger::command::{BuyerChange, Secret};
 use marquee_ledger::customers::contact::ContactInput;
@@ -65,7 +66,7 @@ fn a_subscriber_who_pays_gets_no_copy_even_after_a_handover() {
     let (mut shop, order) = renew(note("#jo#"), buyer("Jo Smith", SUBSCRIBER));
     assert_eq!(notified(&shop, order), None);
     let by = Some(AccountId(7));
-    let change = BuyerChange { order, buyer: ann(), secret: Secret(5), reason: String::new(), by };
+    let change = BuyerChange { order, buyer: ann(), secret: Secret(5), reason: String::new(), by, kind: Some(BuyerChangeKind::Handover) };
     shop.apply(Command::ChangeBuyer(change)).unwrap();
     assert_eq!(notified(&shop, order), None);
 }

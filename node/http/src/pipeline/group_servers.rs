@@ -186,7 +186,7 @@ async fn subscribe_to_seats(
         return handlers::not_leader_reply(Some(replica)).into();
     }
     let venue = performance.partition();
-    if replica.sells_venue(venue).is_ok_and(|sells| !sells) || is_venue_elsewhere(replica, venue) {
+    if replica.sells_venue(venue).is_ok_and(|sells| !sells) || is_venue_elsewhere(app, venue) {
         return Reply::Moved.into();
     }
     let Some(mut watch) = app.selling.watch_seats(performance, app.settings.limits.streams as usize) else {
