@@ -150,7 +150,7 @@ async fn a_handover_lists_what_it_deletes_and_the_donor_stays_until_their_erasur
     claimed.assert_problem(403, "forbidden");
 
     let erasure = selling.erase_guest(&"ada@example.com".parse().unwrap()).await.unwrap();
-    assert_eq!(erasure.erased, [order().id]);
+    assert_eq!(erasure.erased, [order().id].into());
     assert_eq!(donors().await, [" "]);
     assert_eq!(order().buyer.name, "Bo");
     show.close().await;
