@@ -5,6 +5,7 @@
 use marquee_schema::Stored;
 use serde::Deserialize;
 
+use crate::customers::Customer;
 use crate::ids::{CustomerId, OfficeId, OrderId, OrganizationId};
 use crate::orders::order::Buyer;
 use crate::privacy::erasure::ErasureScope;
@@ -34,6 +35,16 @@ impl Donor {
     #[must_use]
     pub const fn erasure_scope(&self) -> ErasureScope {
         ErasureScope::Buyer { changes: self.buyer_changes }
+    }
+
+    pub(crate) fn belongs_to(&self, customer: &Customer) -> bool {
+        self.customer.is_some_and(|id| id == customer.id || customer.merged.contains(&id))
+    }
+
+    /// Returns the data that was erased.
+    pub(crate) fn erase(&mut self) -> Buyer {
+        self.customer = None;
+        std::mem::take(&mut self.person)
     }
 }
 

@@ -104,12 +104,15 @@ pub(crate) trait CustomerRows {
     /// Returns whether this history has erased a customer of another history, under any of its ids.
     fn has_erased(&self, customer: &Customer) -> Result<bool, FatalError> {
         for id in customer.merged.iter().chain([&customer.id]) {
-            let former = self.office_row::<FormerCustomer>(customer.id.scope(), id.0)?;
-            if former.is_some_and(|former| former.survivor.is_none()) {
+            if self.has_erased_id(customer.id.scope(), *id)? {
                 return Ok(true);
             }
         }
         Ok(false)
+    }
+
+    fn has_erased_id(&self, scope: u128, id: CustomerId) -> Result<bool, FatalError> {
+        Ok(self.office_row::<FormerCustomer>(scope, id.0)?.is_some_and(|former| former.survivor.is_none()))
     }
 
     /// Returns the customers of all sellers who have an e-mail address, or likewise none, oldest first. Returns `None` if

@@ -1,11 +1,11 @@
-//! Storing and erasing the [donor](crate::accounting::donors) of an order that is handed over.
+//! Storing, updating and erasing the [donor](crate::accounting::donors) of an order that is handed over.
 
 use crate::accounting::donors::{Donor, read_donor};
 use crate::apply::{ApplyError, LedgerEntry};
 use crate::customers::contact_records::CustomerRecord;
 use crate::customers::identity::{CustomerRows, Match};
-use crate::customers::{Customer, is_same_text};
-use crate::ids::AccountId;
+use crate::customers::is_same_text;
+use crate::ids::{AccountId, CustomerId, OfficeId, OrganizationId};
 use crate::orders::order::{Buyer, Order};
 use crate::pricing::LineKind;
 use crate::privacy::erasure::{DeferredErasure, Erasure, ErasureScope, must_keep_former_recipient};
@@ -61,8 +61,7 @@ impl LedgerEntry<'_> {
         let Some(mut donor) = read_donor(&*self.tables.offices, order.id)?.filter(selects) else {
             return Ok(None);
         };
-        let person = std::mem::take(&mut donor.person);
-        donor.customer = None;
+        let person = donor.erase();
         self.note_erased(Erased::OfficeRow);
         self.tables.offices.put_record(order.performance.office().0, order.id.0, &donor)?;
         // The retention worker decides when an invoice's legal period has ended.
@@ -72,18 +71,58 @@ impl LedgerEntry<'_> {
         Ok(Some(person))
     }
 
-    /// Erases a customer as the donor of the orders that they handed over.
+    /// Erases a seller's customers as the donors of the orders that they handed over. The customers need not exist any more.
     pub(crate) fn erase_donations_of(
         &mut self,
-        customer: &Customer,
+        venue: u32,
+        seller: OrganizationId,
+        customers: &[CustomerId],
         invoices_before_ms: u64,
     ) -> Result<(), ApplyError> {
-        for (_order, donor) in self.tables.offices.all::<Donor>(customer.id.scope())? {
-            if donor.customer.is_some_and(|id| id == customer.id || customer.merged.contains(&id)) {
+        for (_order, donor) in self.tables.offices.all::<Donor>(OfficeId::for_venue(venue).0)? {
+            if donor.seller == Some(seller) && donor.customer.is_some_and(|id| customers.contains(&id)) {
                 let erasure = Erasure { scope: donor.erasure_scope(), invoices_before_ms };
                 self.anonymize_orders(&[donor.order], None, Some(erasure))?;
             }
         }
         Ok(())
+    }
+
+    /// Changes the name or e-mail address of the selected donors of a venue.
+    pub(crate) fn rewrite_donors(
+        &mut self,
+        venue: u32,
+        selects: &dyn Fn(&Donor) -> bool,
+        rewrite: &dyn Fn(&mut Buyer),
+    ) -> Result<(), FatalError> {
+        let office = OfficeId::for_venue(venue).0;
+        for (order, mut donor) in self.tables.offices.all::<Donor>(office)? {
+            if selects(&donor) {
+                rewrite(&mut donor.person);
+                self.note_erased(Erased::OfficeRow);
+                self.tables.offices.put_record(office, order, &donor)?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Stores the donor that an order has in another history, unless it has one here or lacks the handover.
+    pub(crate) fn adopt_donor(&mut self, order: &Order, other: Option<&Donor>) -> Result<(), FatalError> {
+        let Some(other) = other.filter(|donor| donor.buyer_changes < order.buyer_changes()) else {
+            return Ok(());
+        };
+        if read_donor(&*self.tables.offices, order.id)?.is_some() {
+            return Ok(());
+        }
+        let office = order.performance.office().0;
+        // The other history may be a confined box office's.
+        let mut donor =
+            Donor { order: order.id, seller: self.seller_at(order.performance)?, ..other.clone() };
+        if let Some(customer) = donor.customer
+            && self.has_erased_id(office, customer)?
+        {
+            donor.erase();
+        }
+        self.tables.offices.put_record(office, order.id.0, &donor)
     }
 }

@@ -19,14 +19,18 @@ impl LedgerEntry<'_> {
     ) -> Result<(), FatalError> {
         let Some(person) = self.linkable_person(CustomerRecord::Order(order))? else { return Ok(()) };
         let known = self.identify(&person, Match::Person)?;
-        let has_customer = known.map_or(has_other_purchases, |customer| customer.owns(&person.buyer));
+        let name = &person.buyer.name;
+        // An order under another name may be that of a relative who has no e-mail address, or shares the mailbox.
+        let has_customer = known.map_or(has_other_purchases, |customer| {
+            customer.owns(&person.buyer)
+                && (name.is_empty() || customer.name.is_empty() || customer.has_name(name))
+        });
         let Some(seller) = person.seller.filter(|_seller| has_customer) else { return Ok(()) };
         let id = self.claim_for_own_customer(&person, seller)?;
         let mut customer = self.load_linked_customer(id)?;
         let emails = customer.emails().chain([email]).map(str::to_owned).collect();
         let is_current = customer.email.is_empty() || is_same_text(&customer.email, &person.buyer.email);
-        // An order under another name may be that of a relative who shares the mailbox.
-        if is_current && customer.has_name(&person.buyer.name) && !is_same_text(&customer.email, email) {
+        if is_current && customer.has_name(name) && !is_same_text(&customer.email, email) {
             email.clone_into(&mut customer.email);
             customer.email_changed_at_ms = self.at.now_ms;
         }

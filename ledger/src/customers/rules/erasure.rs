@@ -45,9 +45,17 @@ impl LedgerEntry<'_> {
         // All checks passed; no rejection past this point.
         // A restore repeats the command in every group. Only the venue's own may store its rows.
         let has_venue = self.tables.offices.has_any::<Seller>(id.scope())?;
+        // The erasure of their orders may have deleted the customer already.
+        let mut donor_ids = ids.clone();
+        for id in &ids {
+            if let Some(customer) = self.find_customer(*id)? {
+                donor_ids.push(customer.id);
+                donor_ids.extend(customer.merged);
+            }
+        }
+        self.erase_donations_of(id.partition(), seller, &donor_ids, invoices_before_ms)?;
         for id in ids {
             if let Some(customer) = self.find_customer(id)? {
-                self.erase_donations_of(&customer, invoices_before_ms)?;
                 for record in self.links_of(customer.id)? {
                     self.erase_customers_record(&customer, record, invoices_before_ms)?;
                 }

@@ -55,7 +55,7 @@ impl LedgerEntry<'_> {
         self.replace_name(survivor, rejected)
     }
 
-    /// Gives the customer's name to the buyers and attendees of their records that have `old_name`.
+    /// Gives the customer's name to the buyers, attendees and donors of their records that have `old_name`.
     pub(super) fn replace_name(&mut self, customer: &Customer, old_name: &str) -> Result<(), FatalError> {
         if self.level < levels::COMPLETE_MERGES || old_name.is_empty() || old_name == customer.name {
             return Ok(());
@@ -70,6 +70,10 @@ impl LedgerEntry<'_> {
                 self.replace_names(&order, &|_index, name| is_same_text(name, old_name), &customer.name)?;
             }
         }
-        Ok(())
+        self.rewrite_donors(
+            customer.id.partition(),
+            &|donor| donor.belongs_to(customer) && is_same_text(&donor.person.name, old_name),
+            &|person| person.name.clone_from(&customer.name),
+        )
     }
 }

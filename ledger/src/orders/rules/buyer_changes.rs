@@ -12,6 +12,7 @@ use crate::money::Initiator;
 use crate::orders::buyer_change::BuyerChangeKind;
 use crate::orders::history::{Actor, MAX_BUYER_CHANGES, OrderAction};
 use crate::orders::order::{Buyer, Order, OrderStatus, TicketStatus};
+use crate::privacy::erasure::DeferredErasure;
 use crate::privacy::rules::erased_tables::Erased;
 use crate::refusal::Refusal;
 use crate::store::error::FatalError;
@@ -75,12 +76,20 @@ impl LedgerEntry<'_> {
         if self.counts_people() && (effects.deletes_details || !order.buyer.is_identified()) {
             self.keep_erasure_of_buyer(&order)?;
         }
+        let keeps_erasure = matches!(change.kind, Some(BuyerChangeKind::Correction { .. }))
+            && order.buyer.is_identified()
+            && self.is_erasure_requested(&order)?;
         self.move_ticket_counts(&mut order, buyer, is_limited)?;
         if let Some(account) = buyer.account.filter(|_account| buyer.account != order.buyer.account) {
             self.add_task(OutboxTask::IndexOrder { account, order: order.id })?;
         }
         let action = OrderAction::BuyerChanged { former: order.secret };
         self.add_remark(&mut order, action, &Cause::account(reason, *by, Actor::Buyer));
+        if keeps_erasure {
+            // The stored request counts the changes of buyer, so it no longer selects this one.
+            let request = DeferredErasure { account: None, scope: order.buyer_erasure_scope() };
+            self.set_deferred(&order, request, true)?;
+        }
         order.secret = *secret;
         if effects.deletes_consent {
             self.remove_marketing_choice(&mut order)?;

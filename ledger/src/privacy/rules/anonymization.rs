@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use super::erased_tables::Erased;
+use crate::accounting::donors::{Donor, read_donor};
 use crate::apply::{CommandResult, LedgerEntry};
 use crate::box_office::till::{DoorNote, Receipt};
 use crate::change::{Change, OutboxTask};
@@ -92,6 +93,9 @@ impl LedgerEntry<'_> {
                 selects_buyer(order, account, scope).then_some(&order.buyer)
             }
         });
+        let donor = read_donor(&*self.tables.offices, id)?
+            .filter(|donor| donor.erasure_scope() == scope && donor.person.is_identified());
+        let person = person.or_else(|| donor.as_ref().map(|donor| &donor.person));
         let erases_all = account.is_none() && matches!(scope, ErasureScope::Account | ErasureScope::Expired);
         for discarded in &mut change.orders {
             let erases_order = erases_all && discarded.order.id == id;
@@ -539,7 +543,8 @@ fn anonymize_tickets(order: &mut Order, is_theirs: impl Fn(&Buyer) -> bool) {
 /// Removes a person from a discarded order, together with all of its free text.
 pub(crate) fn anonymize_discarded(discarded: &mut DiscardedOrder, is_theirs: impl Fn(&Buyer) -> bool) {
     let DiscardedOrder { order, hold, note, rows, .. } = discarded;
-    if !order.people().any(&is_theirs) {
+    let erased_donor = rows.donor.as_mut().filter(|donor| is_theirs(&donor.person)).map(Donor::erase);
+    if erased_donor.is_none() && !order.people().any(&is_theirs) {
         return;
     }
     anonymize_tickets(order, &is_theirs);

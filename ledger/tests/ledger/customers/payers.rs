@@ -1,9 +1,9 @@
 //! A relative pays a subscriber's renewal.
 
-use marquee_ledger::orders::buyer_change::BuyerChangeKind;
 use marquee_ledger::box_office::till_basket::BasketItem;
 use marquee_ledger::command::{BuyerChange, Secret};
 use marquee_ledger::customers::contact::ContactInput;
+use marquee_ledger::orders::buyer_change::BuyerChangeKind;
 use marquee_ledger::orders::order::Buyer;
 use marquee_ledger::{AccountId, Command, OrderId, levels};
 
@@ -66,7 +66,32 @@ fn a_subscriber_who_pays_gets_no_copy_even_after_a_handover() {
     let (mut shop, order) = renew(note("#jo#"), buyer("Jo Smith", SUBSCRIBER));
     assert_eq!(notified(&shop, order), None);
     let by = Some(AccountId(7));
-    let change = BuyerChange { order, buyer: ann(), secret: Secret(5), reason: String::new(), by, kind: Some(BuyerChangeKind::Handover) };
+    let change = BuyerChange {
+        order,
+        buyer: ann(),
+        secret: Secret(5),
+        reason: String::new(),
+        by,
+        kind: Some(BuyerChangeKind::Handover),
+    };
     shop.apply(Command::ChangeBuyer(change)).unwrap();
     assert_eq!(notified(&shop, order), None);
+}
+
+#[test]
+fn correcting_the_payer_does_not_give_their_email_to_the_subscriber() {
+    for email in ["", SUBSCRIBER] {
+        let (mut shop, order) = renew(note("#jo#"), buyer("Kai Smith", email));
+        let change = BuyerChange {
+            order,
+            buyer: buyer("Kai Smith", "kai@example.org"),
+            secret: Secret(5),
+            reason: String::new(),
+            by: Some(AccountId(7)),
+            kind: Some(BuyerChangeKind::CORRECTION),
+        };
+        shop.apply(Command::ChangeBuyer(change)).unwrap();
+        assert_eq!(shop.customer_of(order).emails().collect::<Vec<_>>(), [SUBSCRIBER]);
+        assert_eq!(notified(&shop, order).as_deref(), Some(SUBSCRIBER));
+    }
 }
