@@ -9,15 +9,19 @@ use std::collections::{BTreeSet, HashMap};
 use bytes::Bytes;
 use futures_util::future::try_join_all;
 use marquee_cluster::box_office::erased_people::{fetch_key, fetch_list};
+use marquee_cluster::queries::indexed::Selection;
 use marquee_cluster::replica::{Failure, Replica};
 use marquee_compile_once::compile_once;
 use marquee_ledger::OrganizationId;
 use marquee_ledger::customers::Customer;
 use marquee_ledger::customers::contact::{ContactDetails, ContactInput};
 use marquee_ledger::orders::order::Buyer;
+use marquee_ledger::packages::Subscriber;
 use marquee_search::fold::fold;
 use marquee_state::directory::ErasedPersonRecord;
 use marquee_state::sales_index::views::phones::phone_endings;
+
+use crate::customers::queries::customer_lookup::CustomerSearchQuery;
 
 const DAY_MS: u64 = 86_400_000;
 /// The number of records that are written at once.
@@ -119,6 +123,36 @@ impl ErasedPeople {
         let placed_day = placed_at_ms.unwrap_or(0) / DAY_MS;
         let hashes = hash_details(&self.key, &buyer.name, &buyer.email, phone, address);
         hashes.iter().any(|hash| self.days.get(hash).is_some_and(|day| placed_day <= *day))
+    }
+
+    /// Returns whether the seller knows an erased subscriber again, by their name and one detail of their row. It searches
+    /// all selected venues, and removes the unreachable ones from `selection`, so that an import waits for each only once.
+    pub(crate) async fn has_returned(
+        &self,
+        replica: &Replica,
+        selection: &mut Selection,
+        subscriber: &Subscriber,
+    ) -> bool {
+        let Subscriber { buyer, contact, .. } = subscriber;
+        let phone = contact.phone.as_deref().unwrap_or_default();
+        let address = contact.address.as_deref().unwrap_or_default();
+        let hashes = hash_details(&self.key, &buyer.name, &buyer.email, phone, address);
+        for text in [buyer.email.as_str(), phone, buyer.name.as_str()] {
+            if text.is_empty() {
+                continue;
+            }
+            let query = CustomerSearchQuery::new(text.to_owned());
+            let (groups, gaps) = replica.query_index(selection, query).await;
+            selection.venues.retain(|venue| !gaps.unreachable.contains(venue));
+            for found in groups.into_iter().flatten() {
+                let [phone, address, _note] = found.contact.texts();
+                let known = hash_details(&self.key, &found.name, &found.email, phone, address);
+                if known.iter().any(|hash| hashes.contains(hash)) {
+                    return true;
+                }
+            }
+        }
+        false
     }
 }
 

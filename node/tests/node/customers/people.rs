@@ -267,6 +267,19 @@ async fn an_events_audience_has_the_names_of_its_buyers() {
     let rows = download(&show, &format!("/organizer/customers.csv?event_id={event}")).await;
     let listed = Vec::from_iter(rows.iter().map(|row| [&row["name"], &row["email"], &row["address"]]));
     assert_eq!(listed, [["Mother", FAMILY, ""], ["Postal Buyer", "", "2 Quay"]]);
+
+    // Only the son has a customer record, so his page also shows his mother's order.
+    let email = "roe@example.com";
+    let son = json!({"name": "Ed Roe", "email": email, "contact": {"address": "7 Mill Lane"}});
+    super::contacts::sell(&show, &clerk, son).await;
+    buy(&show, other_play, json!({"name": "Flo Roe", "email": email})).await;
+    let other_event = show.house.app.selling.performance(other_play).unwrap().event;
+    for (event, expected) in
+        [(other_event, ["Flo Roe", email, ""]), (event, ["Ed Roe", email, "7 Mill Lane"])]
+    {
+        let rows = download(&show, &format!("/organizer/customers.csv?event_id={event}")).await;
+        assert_eq!([&rows[0]["name"], &rows[0]["email"], &rows[0]["address"]], expected);
+    }
     show.close().await;
 }
 

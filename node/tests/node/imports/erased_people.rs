@@ -6,6 +6,7 @@ use marquee_services::privacy::erased_people::{ErasedPerson, remember_erased_peo
 use serde_json::json;
 
 use crate::box_office::open_till;
+use crate::customers::audiences::buy;
 use crate::fixtures::sales_fixture::{ORGANIZER, STRANGER, SalesFixture};
 use crate::imports::orders::{order_of, upload};
 use crate::packages::pages::{IMPORTING, SUBSCRIBERS, Season};
@@ -56,7 +57,7 @@ async fn tickets_lose_a_buyer_whose_name_and_one_detail_match() {
 }
 
 #[tokio::test]
-async fn an_erased_subscriber_is_skipped() {
+async fn an_erased_subscriber_is_skipped_until_they_buy_again() {
     let show = Box::pin(SalesFixture::open()).await;
     let season = Season::new(&show, json!({})).await;
     let package = season.create(&IMPORTING).await;
@@ -65,6 +66,16 @@ async fn an_erased_subscriber_is_skipped() {
         let result = season.import(&package, query, SUBSCRIBERS).await;
         assert_eq!(result["counts"], json!({"new": new, "imported": imported, "skipped": 1}), "{result}");
         assert_eq!(result["erased_lines"], json!([2]));
+    }
+    for (name, email, imported, erased_lines) in [
+        ("Cy King", "ada@example.com", 2, json!([2])),
+        ("Ada King", "namesake@example.com", 2, json!([2])),
+        ("Ada King", "ada@example.com", 3, json!([])),
+    ] {
+        buy(&show, show.performance, json!({"name": name, "email": email})).await;
+        let result = season.import(&package, "", SUBSCRIBERS).await;
+        assert_eq!(result["counts"]["imported"], imported, "{result}");
+        assert_eq!(result["erased_lines"], erased_lines);
     }
     show.close().await;
 }

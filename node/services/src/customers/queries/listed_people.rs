@@ -34,7 +34,7 @@ use super::person_sales::{
 pub struct ListedPerson {
     /// The order that names their page. `None` if they have only paid for other customers, and so have no page.
     pub page: Option<OrderId>,
-    /// Their newest details.
+    /// Their newest details. Empty if the row has the name of a relative who shares their e-mail address.
     pub contact: ContactDetails,
     /// Their lowercase e-mail addresses with the latest choice on each. The current one comes first.
     emails: Vec<(String, Option<MarketingChoice>)>,
@@ -221,7 +221,7 @@ fn build_row(
     }
     let last = &owned.first()?.totals;
     let matching = owned.iter().find(|sale| sale.matches_search)?;
-    if !owned.iter().map(|sale| sale.tickets).fold(filter.unset(), TicketMatches::union).is_complete() {
+    if !meets_filter(&owned, filter, |_sale| true) {
         return None;
     }
 
@@ -229,30 +229,47 @@ fn build_row(
     counted.iter().for_each(|sale| row.merge(sale.totals.clone()));
     row.last_purchase = last.last_purchase;
     row.last_performance = last.last_performance;
-    let customer = person.query.customer();
+    let customer =
+        person.query.customer().filter(|_id| meets_filter(&owned, filter, |sale| !sale.has_other_name));
     let page = if let Some(id) = customer {
         row.name.clone_from(&person.query.buyer().name);
         row.email = person.query.buyer().email.to_lowercase();
         let is_at_venue = |order: OrderId| order.partition() == id.partition();
-        owned.iter().find(|sale| sale.order().is_some_and(is_at_venue)).unwrap_or(matching)
+        *owned.iter().find(|sale| sale.order().is_some_and(is_at_venue)).unwrap_or(matching)
     } else {
-        // Relatives without customer records are one person, who gets the name on the tickets that the filter selects.
-        let named = owned.iter().find(|sale| sale.tickets.event || sale.tickets.season_ticket);
-        let named = named.unwrap_or(matching);
+        // A relative without a customer record has no row of their own, so this one gets the name on the selected tickets.
+        let named = find_selected_sale(&owned, filter).unwrap_or(*matching);
         row.name.clone_from(&named.totals.name);
         row.email.clone_from(&named.totals.email);
         named
     };
 
     let own = owned.iter().filter(|sale| sale.relation == Relation::Own).map(|sale| &sale.totals.email);
-    let others: BTreeSet<&String> = own.chain(&found.emails).filter(|email| **email != row.email).collect();
+    let is_relative = customer.is_none() && page.has_other_name;
+    let others: BTreeSet<&String> =
+        own.chain(&found.emails).filter(|email| !is_relative && **email != row.email).collect();
     let emails = std::iter::once(&row.email).chain(others).filter(|email| !email.is_empty());
     row.person = Some(Box::new(ListedPerson {
         page: page.order().filter(|_order| has_page),
         emails: emails.map(|email| (email.clone(), None)).collect(),
         customer,
         position: matching.totals.last_purchase?,
-        contact: found.contact.clone(),
+        contact: if is_relative { ContactDetails::default() } else { found.contact.clone() },
     }));
     Some(row)
+}
+
+/// Returns whether the included sales together meet all conditions of the filter.
+fn meets_filter(sales: &[&Sale], filter: TicketFilter, is_included: impl Fn(&Sale) -> bool) -> bool {
+    let tickets = sales.iter().filter(|sale| is_included(sale)).map(|sale| sale.tickets);
+    tickets.fold(filter.unset(), TicketMatches::union).is_complete()
+}
+
+/// Returns the first sale that meets a condition of the filter, preferably of a buyer who meets all of them.
+fn find_selected_sale<'s>(sales: &[&'s Sale], filter: TicketFilter) -> Option<&'s Sale> {
+    let mut selected = sales.iter().copied().filter(|sale| sale.tickets.event || sale.tickets.season_ticket);
+    let complete = selected.clone().find(|sale| {
+        meets_filter(sales, filter, |other| is_same_text(&other.totals.name, &sale.totals.name))
+    });
+    complete.or_else(|| selected.next())
 }

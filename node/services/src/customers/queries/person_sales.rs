@@ -72,6 +72,8 @@ pub(super) struct Sale {
     /// The order's amounts, position and buyer.
     pub(super) totals: Customer,
     pub(super) relation: Relation,
+    /// Whether it stores no customer's id and only shares the person's e-mail address, so that it may be a relative's.
+    pub(super) has_other_name: bool,
     pub(super) is_exchange: bool,
     pub(super) matches_search: bool,
     /// The conditions of the ticket filter that are set and met.
@@ -247,6 +249,7 @@ impl IndexQuery for PersonSalesQuery {
                 let totals = Customer::of_order(order);
                 sales.push(Sale {
                     relation,
+                    has_other_name: found.other_names.iter().any(|other| other.0.order() == Some(order.id)),
                     is_exchange: order.replacement().is_some(),
                     matches_search: search.matches(&totals.name, &totals.email),
                     tickets: self.filter.met_by(&reader.ledger, order)?,
