@@ -5,7 +5,7 @@ use axum::extract::Path;
 use axum::http::StatusCode;
 use axum::response::Response;
 use marquee_ledger::privacy::erasure::RetainedData;
-use marquee_services::privacy::inventory::PersonalData;
+use marquee_services::privacy::inventory::{KeptCustomers, PersonalData};
 use marquee_services::privacy::mailbox_link;
 use marquee_services::privacy::mailbox_link::GuestData;
 use marquee_services::problem::{Problem, kinds};
@@ -21,6 +21,7 @@ struct GuestDataPage {
     email: String,
     counts: Vec<RecordCount>,
     retained: RetainedData,
+    kept: KeptCustomers,
     is_incomplete: bool,
     is_erased: bool,
 }
@@ -28,6 +29,12 @@ struct GuestDataPage {
 #[derive(Template)]
 #[template(path = "privacy/expired_link.html")]
 struct ExpiredLinkPage {
+    frame: PageLayout,
+}
+
+#[derive(Template)]
+#[template(path = "privacy/shared_email.html")]
+struct SharedEmailPage {
     frame: PageLayout,
 }
 
@@ -76,6 +83,7 @@ pub(super) fn count_records(data: &PersonalData) -> Vec<RecordCount> {
         waitlist_entries,
         wallet_passes,
         email_records: _,
+        kept_customers: _,
         gaps: _,
     } = data;
     let attempts = orders.iter().filter(|order| order.is_unpaid_attempt()).count();
@@ -87,6 +95,7 @@ pub(super) fn count_records(data: &PersonalData) -> Vec<RecordCount> {
         ("personal-data-renewals", renewals.len()),
         ("personal-data-reservations", reservations.len()),
         ("personal-data-customers", customers.len()),
+        ("personal-data-other-bookings", data.other_order_count()),
         ("personal-data-conversations", conversations.len()),
         ("personal-data-waitlists", waitlist_entries.len()),
         ("personal-data-passes", wallet_passes.len()),
@@ -98,7 +107,7 @@ pub(super) fn count_records(data: &PersonalData) -> Vec<RecordCount> {
         .collect()
 }
 
-/// Offers a new link in place of an expired one.
+/// Offers a new link in place of an expired one, and refers the owner of a widely shared mailbox to support.
 fn respond<T>(
     page_context: &PageContext,
     result: Result<T, Problem>,
@@ -108,6 +117,10 @@ fn respond<T>(
         Err(problem) if problem.code() == kinds::NOT_FOUND.code => {
             let frame = page_context.layout_for_path(NavItem::Bookings, "");
             page_context.render_with_status(StatusCode::NOT_FOUND, &ExpiredLinkPage { frame })
+        }
+        Err(problem) if problem.code() == kinds::FORBIDDEN.code => {
+            let frame = page_context.layout_for_path(NavItem::Bookings, "");
+            page_context.render_with_status(StatusCode::FORBIDDEN, &SharedEmailPage { frame })
         }
         result => render(result?),
     }
@@ -125,6 +138,7 @@ fn render(
         email: guest.email.to_string(),
         counts: count_records(&guest.data),
         retained: guest.retained,
+        kept: guest.data.kept_customers,
         is_incomplete: !guest.data.gaps.is_empty(),
         is_erased,
     })

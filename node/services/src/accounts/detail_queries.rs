@@ -96,7 +96,8 @@ pub(crate) async fn account_details(
     let mut records = CustomerRecords::default();
     let (groups, gaps) = replica.query_index(selection, AccountDetailsQuery { email, name }).await;
     for (seller, record, contact) in groups.iter().flat_map(|group| &group.own) {
-        if !groups.iter().any(|group| group.shared_at.contains(seller)) {
+        let is_selected = selection.seller.is_none() || selection.seller == *seller;
+        if is_selected && !groups.iter().any(|group| group.shared_at.contains(seller)) {
             records.add_entry(*record, contact.clone());
         }
     }

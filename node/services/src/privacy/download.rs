@@ -5,9 +5,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use marquee_cluster::queries::indexed::{Gaps, Selection};
 use marquee_cluster::replica::{Failure, Replica};
 use marquee_compile_once::compile_once;
-use marquee_ledger::OrderId;
 use marquee_ledger::customers::contact::ContactDetails;
+use marquee_ledger::customers::fold_text;
 use marquee_ledger::privacy::erasure::RetainedData;
+use marquee_ledger::{OrderId, OrganizationId};
 use marquee_state::accounts::EmailAddress;
 use marquee_state::support::Author;
 
@@ -16,6 +17,7 @@ use crate::accounts::detail_queries::account_details;
 use crate::customers::queries::customer_lookup::{BuyerData, BuyerDataQuery};
 use crate::orders::remote_records::RemoteRecords;
 use crate::sales::SalesService;
+use crate::support::booking_reference::hide_lookup;
 
 /// The content of a download.
 pub struct Download {
@@ -31,6 +33,7 @@ impl Download {
     #[compile_once]
     pub(crate) async fn load(replica: &Replica, mut data: PersonalData) -> Result<Self, Failure> {
         for thread in &mut data.conversations {
+            hide_lookup(&mut thread.conversation);
             thread.lines.retain(|line| !matches!(line.by, Author::Note(_)));
         }
         let (buyer, gaps) =
@@ -43,7 +46,8 @@ impl Download {
     }
 
     /// Returns the contact details that the owner of a mailbox may see, and removes all others from the renewals. See
-    /// [`account_details`] for the rule. A guest has no `name`, so each seller's own stands in for it.
+    /// [`account_details`] for the rule. A guest has no `name`, so that of a seller who knows only one
+    /// stands in for it.
     #[compile_once]
     pub(crate) async fn release_details(
         &mut self,
@@ -51,12 +55,12 @@ impl Download {
         email: &EmailAddress,
         name: Option<&str>,
     ) -> Vec<ContactDetails> {
-        let names =
-            name.map_or_else(|| self.names_at_sellers(selling), |name| BTreeSet::from([name.to_owned()]));
+        let names = name.map_or_else(|| self.names_at_sellers(selling), |name| vec![(None, name.to_owned())]);
         let mut selection = selling.seller_selection(None);
         selection.venues.retain(|venue| !self.data.gaps.venues.contains(venue));
         let mut details = Vec::new();
-        for name in names {
+        for (seller, name) in names {
+            selection.seller = seller;
             let (records, gaps) =
                 account_details(&selling.0.replica, &selection, email.to_string(), name).await;
             self.data.gaps.has_others |= gaps.is_indexing;
@@ -77,19 +81,25 @@ impl Download {
         details
     }
 
-    /// Returns one name for each seller, preferably that of a customer record.
-    fn names_at_sellers(&self, selling: &SalesService) -> BTreeSet<String> {
-        let mut names = BTreeMap::new();
+    /// Returns the sellers who know at most one name under the e-mail address, each with that name.
+    fn names_at_sellers(&self, selling: &SalesService) -> Vec<(Option<OrganizationId>, String)> {
+        let mut records: Vec<(Option<OrganizationId>, &String)> = Vec::new();
         for order in &self.data.orders {
-            names.extend(
-                selling.performance_seller(order.performance).map(|seller| (seller, &order.buyer.name)),
-            );
+            records.push((selling.performance_seller(order.performance), &order.buyer.name));
         }
         let renewals = self.data.renewals.iter().filter_map(|stored| stored.details.as_ref());
-        names.extend(renewals.map(|(package, renewal)| (package.seller, &renewal.buyer.name)));
-        names
-            .extend(self.data.customers.iter().map(|stored| (stored.customer.seller, &stored.customer.name)));
-        names.into_values().cloned().collect()
+        records.extend(renewals.map(|(package, renewal)| (Some(package.seller), &renewal.buyer.name)));
+        let customers = self.data.customers.iter().map(|stored| &stored.customer);
+        records.extend(customers.map(|customer| (Some(customer.seller), &customer.name)));
+        let mut sellers: BTreeMap<Option<OrganizationId>, BTreeSet<String>> = BTreeMap::new();
+        for (seller, name) in records {
+            sellers.entry(seller).or_default().extend((!name.is_empty()).then(|| fold_text(name)));
+        }
+        sellers.retain(|seller, names| seller.is_some() && names.len() <= 1);
+        sellers
+            .into_iter()
+            .map(|(seller, mut names)| (seller, names.pop_first().unwrap_or_default()))
+            .collect()
     }
 }
 

@@ -8,7 +8,9 @@ use marquee_ledger::customers::contact_records::CustomerRecord;
 use marquee_ledger::customers::{CustomerAction, CustomerCommand, CustomerRef, MAX_LISTED_RECORDS};
 use marquee_ledger::packages::PackageAction;
 use marquee_ledger::privacy::erasure::{Erasure, ErasureObstacle, ErasureScope};
-use marquee_ledger::{AccountId, Command, Order, OrderId, Outcome, PerformanceId, Refusal, RequestKey};
+use marquee_ledger::{
+    AccountId, Command, Order, OrderId, Outcome, PerformanceId, Refusal, RequestKey, levels,
+};
 use marquee_state::accounts::EmailAddress;
 use marquee_state::messages::{self, MailboxId, WaitlistMember};
 use marquee_state::wallets::{Device, RegistrationKey};
@@ -46,6 +48,8 @@ pub(crate) struct ErasureOptions {
     pub(crate) named: Option<CustomerRecord>,
     /// An account whose deletion already erases it from its orders and tickets.
     pub(crate) deleted_account: Option<AccountId>,
+    /// Whether the request covers only one purchase or ticket, so that later imports still include the person.
+    pub(crate) is_partial: bool,
 }
 
 /// One ledger command. A restore repeats each from the archive and may lose the links of customers, so together they
@@ -102,7 +106,8 @@ impl SalesService {
     /// Erases every listed record. The orders come late, because they lead to the other records.
     ///
     /// # Errors
-    /// If a group fails, or the customer has changed since the review. The earlier steps stay done.
+    /// If a group fails, or the customer has changed since the review. The earlier steps stay done. During a rolling
+    /// upgrade, a list with a single reservation fails with `update-unfinished` before the first step.
     #[compile_once]
     pub(crate) async fn erase_data(
         &self,
@@ -120,13 +125,22 @@ impl SalesService {
             waitlist_entries,
             wallet_passes,
             email_records,
+            kept_customers: _,
             gaps,
         } = data;
         let replica = &self.0.replica;
         let is_left = |account: Option<AccountId>| account.is_none() || account != options.deleted_account;
         let mut outcome = ErasureOutcome { gaps: gaps.clone(), ..ErasureOutcome::default() };
 
-        remember_erased_people(replica, data.identities(self)).await?;
+        let is_erased = |id| customers.iter().any(|stored| stored.customer.id == id && stored.is_erased());
+        let reservations: Vec<&StoredReservation> =
+            reservations.iter().filter(|held| !held.customer.is_some_and(is_erased)).collect();
+        if !reservations.is_empty() && replica.feature_level() < levels::COMPLETE_ERASURES {
+            return Err(Problem::new(kinds::UPDATE_UNFINISHED));
+        }
+        if !options.is_partial {
+            remember_erased_people(replica, data.identities(self)).await?;
+        }
         for thread in conversations {
             // The command is never rejected.
             _ = replica
@@ -154,7 +168,7 @@ impl SalesService {
         let commands: Vec<&CustomerCommand> =
             customers.iter().filter_map(|stored| stored.erasure.as_ref()).collect();
         let mut steps: Vec<Step<'_>> = Vec::new();
-        steps.extend(reservations.iter().filter(|held| held.customer.is_none()).map(Step::Reservation));
+        steps.extend(reservations.into_iter().map(Step::Reservation));
         steps.extend(renewals.iter().map(Step::Renewal));
         let batches = orders.chunk_by(|one, next| {
             one.id.partition() == next.id.partition()

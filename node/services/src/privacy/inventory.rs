@@ -7,7 +7,7 @@ use std::collections::BTreeSet;
 
 use marquee_ledger::accounting::donors::Donor;
 use marquee_ledger::customers::contact::ContactDetails;
-use marquee_ledger::customers::{Customer, CustomerCommand};
+use marquee_ledger::customers::{Customer, CustomerAction, CustomerCommand, MAX_SHARING, fold_text};
 use marquee_ledger::orders::order::Buyer;
 use marquee_ledger::packages::{Package, Renewal};
 use marquee_ledger::privacy::erasure::ErasureScope;
@@ -16,7 +16,7 @@ use marquee_ledger::{
     AccountId, CustomerId, HoldId, Order, OrderId, OrganizationId, PackageId, PerformanceId, RenewalId,
 };
 use marquee_state::accounts::EmailAddress;
-use marquee_state::messages::{WaitlistEntry, WaitlistMember};
+use marquee_state::messages::{WaitlistEntry, WaitlistMember, has_email};
 use marquee_state::wallets::RegistrationKey;
 use serde::{Deserialize, Serialize};
 
@@ -47,6 +47,8 @@ pub struct PersonalData {
     pub wallet_passes: Vec<RegistrationKey>,
     /// Set if the request covers a whole mailbox.
     pub email_records: Option<EmailRecords>,
+    /// The reasons why sellers' records of the person outlast an erasure.
+    pub kept_customers: KeptCustomers,
     /// The places that could not be searched.
     pub gaps: SearchGaps,
 }
@@ -83,7 +85,7 @@ pub struct StoredReservation {
     /// The name under which it is picked up.
     pub name: String,
     pub(crate) seller: OrganizationId,
-    /// The customer whose erasure deletes the reservation, if any.
+    /// The linked customer, whose erasure also deletes the reservation.
     pub(crate) customer: Option<CustomerId>,
 }
 
@@ -95,6 +97,15 @@ pub struct StoredCustomer {
     pub(crate) other_orders: Vec<Order>,
     /// The command that erases the customer, or only the details of one who must remain. `None` if there are none.
     pub(crate) erasure: Option<CustomerCommand>,
+}
+
+/// The reasons why an erasure leaves a customer record that has the e-mail address of the request.
+#[derive(Debug, Clone, Copy, Default)]
+pub struct KeptCustomers {
+    /// A customer's current e-mail address is another one, so the record stays unchanged.
+    pub has_other_email: bool,
+    /// A customer has another account or a later purchase, so the record loses only its contact details.
+    pub is_in_use: bool,
 }
 
 /// An entry on either kind of waitlist.
@@ -138,6 +149,7 @@ impl PersonalData {
             waitlist_entries,
             wallet_passes,
             email_records: _,
+            kept_customers: _,
             gaps: _,
         } = self;
         orders.is_empty()
@@ -173,9 +185,36 @@ impl PersonalData {
         identities
     }
 
+    /// Returns the number of orders that an erasure covers although they lack the e-mail address of the request.
+    #[must_use]
+    pub fn other_order_count(&self) -> usize {
+        self.customers.iter().map(|stored| stored.other_orders.len()).sum()
+    }
+
+    /// Returns whether more than [`MAX_SHARING`] names use an e-mail address, as with a placeholder or an agency's.
+    pub(crate) fn has_too_many_names(&self, email: &EmailAddress) -> bool {
+        let renewals = self.renewals.iter().filter_map(|stored| stored.details.as_ref());
+        let mut people: Vec<&Buyer> = self.orders.iter().map(|order| &order.buyer).collect();
+        people.extend(self.received_tickets.iter().map(|ticket| &ticket.person));
+        people.extend(self.donations.iter().map(|donor| &donor.person));
+        people.extend(renewals.map(|(_package, renewal)| &renewal.buyer));
+        people.retain(|who| has_email(who, email));
+        let mut names: BTreeSet<String> = people.iter().map(|who| fold_text(&who.name)).collect();
+        names.extend(self.reservations.iter().map(|held| fold_text(&held.name)));
+        names.extend(self.customers.iter().map(|stored| fold_text(&stored.customer.name)));
+        names.len() > MAX_SHARING
+    }
+
     /// Returns the orders whose buyer an erasure removes.
     pub(crate) fn erased_orders(&self) -> impl Iterator<Item = &Order> {
         self.orders.iter().chain(self.customers.iter().flat_map(|stored| &stored.other_orders))
+    }
+}
+
+impl StoredCustomer {
+    /// Returns whether an erasure deletes the whole record.
+    pub(crate) fn is_erased(&self) -> bool {
+        self.erasure.as_ref().is_some_and(|command| matches!(command.action, CustomerAction::Erase { .. }))
     }
 }
 

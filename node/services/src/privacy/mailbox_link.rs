@@ -52,11 +52,12 @@ pub fn link_token(secret: &SecretKey, email: &EmailAddress, until_ms: u64) -> Op
 /// Lists the data that a link gives access to.
 ///
 /// # Errors
-/// `not-found` if the link is forged or has expired, or if a leader is unavailable.
+/// `not-found` if the link is forged or has expired, `forbidden` if too many names share the e-mail address, or if a
+/// leader is unavailable.
 #[compile_once]
 pub async fn review(context: &RequestContext, token: &str) -> Result<GuestData, Problem> {
     let email = verify(context, token)?;
-    let mut data = find(context.selling(), &email).await?;
+    let mut data = find_own(context.selling(), &email).await?;
     let (retained, gaps) = read_retained(context.replica(), &data).await;
     data.gaps.venues.extend(gaps.unreachable);
     Ok(GuestData { email, data, retained })
@@ -80,7 +81,7 @@ pub async fn erase(context: &RequestContext, token: &str) -> Result<GuestData, P
 #[compile_once]
 pub async fn download(context: &RequestContext, token: &str) -> Result<GuestDownload, Problem> {
     let email = verify(context, token)?;
-    let mut download = Download::load(context.replica(), find(context.selling(), &email).await?).await?;
+    let mut download = Download::load(context.replica(), find_own(context.selling(), &email).await?).await?;
     let details = download.release_details(context.selling(), &email, None).await;
     Ok(GuestDownload { email, download, details })
 }
@@ -105,6 +106,15 @@ pub(crate) async fn send_link(
 
 async fn find(selling: &SalesService, email: &EmailAddress) -> Result<PersonalData, Failure> {
     selling.find_guest_data(email, selling.seller_selection(None), MailboxRequest::Link).await
+}
+
+/// The owner of an agency's or a placeholder mailbox has no right to the data of all who were booked under it.
+async fn find_own(selling: &SalesService, email: &EmailAddress) -> Result<PersonalData, Problem> {
+    let data = find(selling, email).await?;
+    if data.has_too_many_names(email) {
+        return Err(Problem::forbidden("too many people share this e-mail address; contact support"));
+    }
+    Ok(data)
 }
 
 fn verify(context: &RequestContext, token: &str) -> Result<EmailAddress, Problem> {

@@ -19,6 +19,7 @@ use marquee_state::wallets::RegistrationKey;
 use serde::{Deserialize, Serialize};
 
 use super::inventory::StoredReservation;
+use crate::customers::queries::customers::CustomerReader;
 use crate::support::queries::ConversationThread;
 
 /// Fetches all sellers' reservations and waiting parties that have an e-mail address.
@@ -81,6 +82,33 @@ impl IndexQuery for VenueRecordsQuery {
             answer.reservations.iter().flat_map(|held| [held.id.partition(), held.performance.partition()]);
         let parties = answer.parties.iter().map(|(performance, _entry)| performance.partition());
         reservations.chain(parties).all(|venue| venues.contains(&venue))
+    }
+}
+
+/// Returns whether more than [`MAX_SHARING`](marquee_ledger::customers::MAX_SHARING) names use an e-mail address in a
+/// group.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub struct PlaceholderQuery(EmailAddress);
+
+impl PlaceholderQuery {
+    pub(crate) const fn new(email: EmailAddress) -> Self {
+        Self(email)
+    }
+}
+
+remote_query!(IsPlaceholderEmail(Indexed<PlaceholderQuery>));
+
+impl IndexQuery for PlaceholderQuery {
+    type Answer = bool;
+
+    fn read(self, selection: &Selection, index: &SalesIndex, state: &Snapshot) -> Result<bool, Failure> {
+        let reader = CustomerReader::new(selection, index, state)?;
+        for venue in &selection.venues {
+            if reader.ledger.customers_sharing(*venue, self.0.as_str())?.is_none() {
+                return Ok(true);
+            }
+        }
+        Ok(reader.has_too_many_names(selection, self.0.as_str())?)
     }
 }
 

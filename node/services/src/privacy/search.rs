@@ -20,7 +20,9 @@ use marquee_state::partition::Partition;
 use marquee_state::support::Requester;
 
 use super::inventory::{PersonalData, WaitingPerson};
-use super::queries::{NotifiedEntriesQuery, RequesterThreadsQuery, VenueRecordsQuery, WalletPassesQuery};
+use super::queries::{
+    NotifiedEntriesQuery, PlaceholderQuery, RequesterThreadsQuery, VenueRecordsQuery, WalletPassesQuery,
+};
 use crate::customers::queries::email_records::{EmailCustomer, EmailCustomersQuery};
 use crate::orders::queries::order_list::OrderFilter;
 use crate::orders::search::keywords::Keywords;
@@ -64,11 +66,17 @@ impl<'a> Search<'a> {
         self.selection.venues.retain(|venue| !self.data.gaps.venues.contains(venue));
     }
 
-    /// Returns the orders in which anybody has an e-mail address, and the `listed` ones. It adds none to the list.
+    /// Returns the orders in which anybody has an e-mail address, and the `listed` ones. It adds none to the list. With a
+    /// `name`, it may skip the orders of other names.
     #[compile_once]
-    pub(crate) async fn find_orders(&mut self, email: &EmailAddress, mut listed: Vec<OrderId>) -> Vec<Order> {
+    pub(crate) async fn find_orders(
+        &mut self,
+        email: &EmailAddress,
+        name: &str,
+        mut listed: Vec<OrderId>,
+    ) -> Vec<Order> {
         let is_named = |order: &Order| order.people().any(|person| has_email(person, email));
-        let filter = OrderFilter::matching(email.as_str());
+        let filter = OrderFilter::matching(format!("{name} {}", email.as_str()).trim_start());
         let mut found = BTreeMap::new();
         let mut cursor = None;
         let mut is_indexing = false;
@@ -99,6 +107,18 @@ impl<'a> Search<'a> {
             found.extend(read.orders.into_iter().map(|(order, _receipt)| (order.id, order)));
         }
         found.into_values().rev().collect()
+    }
+
+    /// Returns whether too many names share an e-mail address to read the records of all of them.
+    #[compile_once]
+    pub(crate) async fn is_placeholder(&mut self, email: &EmailAddress) -> bool {
+        if !self.has_all_queries() {
+            return false;
+        }
+        let query = PlaceholderQuery::new(email.clone());
+        let (groups, gaps) = self.replica().query_index(&self.selection, query).await;
+        self.skip_venues(gaps.unreachable);
+        groups.contains(&true)
     }
 
     /// Returns all sellers' customers who have an e-mail address as any of theirs. It adds none to the list.

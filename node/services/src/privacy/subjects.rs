@@ -90,6 +90,9 @@ impl SalesService {
         }
         if account.address.is_proved {
             search.add_mailbox(&account.email, MailboxRequest::Account(id, self.0.replica.now_ms())).await?;
+            if search.data.has_too_many_names(&account.email) {
+                remove_other_names(&mut search.data, account);
+            }
             search.data.orders.sort_by_key(|order| Reverse(order.id));
         } else {
             search.data.donations = search.find_donors(&account.email).await;
@@ -99,6 +102,21 @@ impl SalesService {
         search.add_notified_entries(vec![WaitlistMember::Account(id)]).await;
         Ok(search.finish().await)
     }
+}
+
+/// Keeps only the account's records and the guest records under its name.
+fn remove_other_names(data: &mut PersonalData, account: &Account) {
+    let has_name = |name: &str| is_same_text(name, account.name.as_str());
+    let is_own = |who: &Buyer| who.account == Some(account.id) || has_name(&who.name);
+    data.orders.retain(|order| is_own(&order.buyer));
+    data.received_tickets.retain(|ticket| is_own(&ticket.person));
+    data.donations.retain(|donor| is_own(&donor.person));
+    data.renewals.retain(|stored| stored.details.as_ref().is_some_and(|(_package, row)| is_own(&row.buyer)));
+    data.reservations.retain(|held| has_name(&held.name));
+    data.customers.retain(|stored| has_name(&stored.customer.name));
+    data.conversations.retain(|thread| has_name(&thread.conversation.requester.name));
+    data.waitlist_entries.retain(|(_performance, entry)| entry.account() == Some(account.id));
+    data.email_records = None;
 }
 
 /// Lists the data that the link of a booking covers: its purchase, the declined attempts to pay for it, and the
@@ -243,6 +261,8 @@ impl Search<'_> {
             // A former mailbox may have a new owner.
             if request == MailboxRequest::Support || is_same_text(&found.customer.email, email.as_str()) {
                 self.add_customer(found, request).await?;
+            } else {
+                self.data.kept_customers.has_other_email = true;
             }
         }
 
@@ -269,7 +289,7 @@ impl Search<'_> {
         let emailed = BTreeSet::from_iter(self.replica().query_shard(shard_of(email), query).await?);
         let is_guest = |who: &Buyer| who.account.is_none() && has_email(who, email);
         let mut former_orders = Vec::new();
-        for order in self.find_orders(email, emailed.iter().copied().collect()).await {
+        for order in self.find_orders(email, "", emailed.iter().copied().collect()).await {
             if emailed.contains(&order.id) && !order.people().any(|who| has_email(who, email)) {
                 former_orders.push(order.id);
             }
@@ -301,6 +321,7 @@ impl Search<'_> {
                 remains = replica.context().account(replica.id(), account).await?.is_some();
             }
         }
+        self.data.kept_customers.is_in_use |= remains;
         let erasure = if remains {
             other_orders.clear();
             let clear = |field: &ContactField| (field.entered_at_ms <= request.until_ms()).then_some("");

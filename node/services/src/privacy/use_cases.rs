@@ -150,9 +150,10 @@ pub(crate) async fn prepare_account_erasure(
         customers,
         conversations,
         waitlist_entries,
-        // These end after their performance, or after their retention period.
+        // These end after their performance.
         wallet_passes: _,
-        email_records: _,
+        email_records,
+        kept_customers: _,
         gaps,
     } = &data;
     let guest_orders = orders.iter().filter(|order| order.buyer.account.is_none());
@@ -167,7 +168,8 @@ pub(crate) async fn prepare_account_erasure(
     venues.extend(waitlist_entries.iter().map(|(performance, _entry)| performance.partition()));
     let has_others =
         gaps.has_others || conversations.iter().any(|thread| thread.conversation.requester.account.is_none());
-    if account.address.is_proved && (has_others || !venues.is_empty()) {
+    // A pending erasure covers the whole mailbox.
+    if email_records.is_some() && (has_others || !venues.is_empty()) {
         store_pending_erasure(&selling.0.replica, account.id, &account.email, venues).await?;
     }
     Ok(data)
@@ -175,7 +177,8 @@ pub(crate) async fn prepare_account_erasure(
 
 async fn erase_and_report(context: &RequestContext, data: &PersonalData) -> Result<ErasureReport, Problem> {
     let report = report_on(context.replica(), data)?;
-    let outcome = context.selling().erase_data(data, ErasureOptions::default()).await?;
+    let options = ErasureOptions { is_partial: true, ..ErasureOptions::default() };
+    let outcome = context.selling().erase_data(data, options).await?;
     Ok(ErasureReport { obstacle: outcome.deferred.into_values().next(), ..report })
 }
 

@@ -11,6 +11,7 @@ use super::erasure::{tables_with, wait_until_erased};
 use crate::box_office::{expect_str, open_till};
 use crate::checkout::page::assert_shows;
 use crate::fixtures::sales_fixture::{STRANGER, SalesFixture};
+use crate::imports::orders::upload;
 use crate::messaging::transactional_email::{first_link, start_with_mail, wait_for_email};
 use crate::web::pages::{Browser, body_text};
 
@@ -23,8 +24,14 @@ pub(super) async fn open_data_link(guest: &mut Browser<'_>, catcher: &MailCatche
     first_link(&wait_for_email(catcher, email, "Your personal data").await)
 }
 
+/// Returns the path of a valid link, without an e-mail.
+pub(crate) fn data_link(show: &SalesFixture, email: &str) -> String {
+    let app = &show.house.app;
+    link_path(&link_token(&app.request_secret, &email.parse().unwrap(), app.now_ms() + 3_600_000).unwrap())
+}
+
 /// Transfers the first ticket of a guest's order.
-pub(super) async fn accept_ticket(show: &SalesFixture, order: &Value, name: &str, email: &str) {
+pub(crate) async fn accept_ticket(show: &SalesFixture, order: &Value, name: &str, email: &str) {
     let ticket = format!("/v1/tickets/{}", expect_str(&order["tickets"][0]["id"]));
     let mut holder = json!({"email": email, "name": name});
     let buyer = [("x-order-token", expect_str(&order["token"]))];
@@ -79,6 +86,9 @@ async fn a_bookings_link_erases_only_its_purchase_with_its_attempts_and_conversa
     wait_until_erased(&show, &["strangerattempt", "strangerorder"]).await;
     assert!(has_conversation(&show, &kept).await && !has_conversation(&show, &erased).await);
     assert!(!tables_with(&show, "ownerattempt").is_empty() && !tables_with(&show, "ownerorder").is_empty());
+    let file =
+        format!("order,barcode,seat,price,status,name,email\n1,001,B1,9,paid,Kim strangerorder,{FAMILY}\n");
+    assert_eq!(upload(&show, "dry_run=true", &file).await["erased_lines"], json!([]));
     show.close().await;
 }
 
@@ -86,12 +96,19 @@ async fn a_bookings_link_erases_only_its_purchase_with_its_attempts_and_conversa
 async fn a_seller_erases_no_record_of_a_relative() {
     let (show, _catcher) = start_with_mail().await;
     let (_office, seller, _clerk) = open_till(&show).await;
-    let sons = buy(&show, 0, "Kim sonname", FAMILY).await;
+    buy(&show, 0, "Kim sonname", FAMILY).await;
     let mothers = buy(&show, 1, "Kim mothername", FAMILY).await;
     accept_ticket(&show, &buy(&show, 2, "Fay", "fay@example.com").await, "Kim daughtername", FAMILY).await;
     accept_ticket(&show, &buy(&show, 3, "Fay", "fay@example.com").await, "Kim mothername", FAMILY).await;
-    let kept = ask_support(&show, &sons, "Kim sonname", FAMILY).await;
+    // The son's name outranks the mother's order.
+    let kept = ask_support(&show, &mothers, "Kim sonname", FAMILY).await;
     let erased = ask_support(&show, &mothers, "Kim mothername", FAMILY).await;
+
+    let details = format!("bookings/{}/customer", expect_str(&mothers["id"]));
+    seller.send_ok("PATCH", &details, json!({"note": "Aisle"})).await;
+    let export =
+        Browser::new(&show.house).get(&format!("{}/export.json", data_link(&show, FAMILY))).await.json();
+    assert_eq!(export["customer_details"], json!([]), "{export}");
 
     let customer = format!("customers/{}", expect_str(&mothers["id"]));
     let download = seller.get(&format!("{customer}/export")).await.to_string();
@@ -102,6 +119,34 @@ async fn a_seller_erases_no_record_of_a_relative() {
     seller.post(&format!("{customer}/erasure"), json!({"version": review["version"]})).await;
     wait_until_erased(&show, &["mothername"]).await;
     assert!(has_conversation(&show, &kept).await && !tables_with(&show, "daughtername").is_empty());
+    show.close().await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_link_names_the_effects_on_a_merged_customer() {
+    let (show, _catcher) = start_with_mail().await;
+    let (_office, seller, _clerk) = open_till(&show).await;
+    let home = buy(&show, 0, "Kim", FAMILY).await;
+    let work = buy(&show, 1, "Kim", "work@example.com").await;
+    seller
+        .post(&format!("customers/{}/merge", expect_str(&home["id"])), json!({"customer": work["id"]}))
+        .await;
+    let mut guest = Browser::new(&show.house);
+    assert_shows(
+        &guest.get(&data_link(&show, FAMILY)).await,
+        200,
+        &["Other bookings in these customer records"],
+    );
+
+    let link = data_link(&show, "work@example.com");
+    let review = guest.get(&link).await;
+    assert_shows(&review, 200, &["kept-other-email", "Hashes of your name"]);
+    let result = guest.submit(&review, &link, &[]).await;
+    assert_shows(
+        &result,
+        200,
+        &["with the exceptions on this page", "kept-other-email", "Hashes of your name"],
+    );
     show.close().await;
 }
 

@@ -24,6 +24,7 @@ use crate::box_office::{OfficeClient, best_seats_sale, expect_str, open_till, ti
 use crate::checkout::page::{add_performance, assert_shows};
 use crate::fixtures::sales_fixture::{PASSWORD, SalesFixture};
 use crate::fixtures::test_cluster::with_timeout;
+use crate::gift_cards::sales::{gift_card, offer};
 use crate::messaging::transactional_email::{start_with_mail_settings, wait_for_email};
 use crate::packages::pages::{IMPORTING, Season};
 use crate::waitlist::{confirm, hold_all_seats, set_offers};
@@ -32,7 +33,7 @@ use crate::web::pages::{Browser, body_text, field_value};
 const NAME: &str = "Kim markname";
 const EMAIL: &str = "markmail@example.com";
 const FRIEND: &str = "friend@example.com";
-const MARKERS: [&str; 12] = [
+const MARKERS: [&str; 13] = [
     "markname",
     "markmail",
     "markanswer",
@@ -45,6 +46,7 @@ const MARKERS: [&str; 12] = [
     "marknote",
     "marksubject",
     "markmessage",
+    "markgreeting",
 ];
 /// A wallet's identifier and push token are credentials, so a download omits them.
 const DEVICE: &str = "markdevice";
@@ -143,7 +145,7 @@ async fn download_and_erase(requester: Requester) {
     show.close().await;
 }
 
-/// Adds a declined attempt, an online order, a sale at the till, a reservation and a renewal. Returns the online order.
+/// Adds a declined attempt, an online order, a gift card, a sale at the till, a reservation and a renewal. Returns the online order.
 async fn add_sales(
     show: &SalesFixture,
     seller: &OfficeClient,
@@ -164,6 +166,13 @@ async fn add_sales(
     assert_eq!(order["status"], "booked", "{order}");
     let note = json!({"note": "markdoor", "is_blocked": false});
     seller.send_ok("PUT", &format!("bookings/{}/note", expect_str(&order["id"])), note).await;
+
+    let holds = format!("/v1/card-products/{}/holds", offer(show, &gift_card()).await);
+    let card = show.post(&holds, &[], &json!({"amount": 3000, "message": "markgreeting"})).await.json();
+    let card = json!({
+        "hold_id": card["id"], "hold_token": card["token"], "payment": {"method": "card_ok"}, "name": NAME, "email": EMAIL,
+    });
+    assert_eq!(show.post("/v1/bookings", &[("prefer", "wait=30")], &card).await.status, 201);
 
     let mut sale = best_seats_sale(show.other_performance, 1);
     sale["name"] = json!(NAME);
@@ -228,7 +237,7 @@ fn assert_complete(download: &Value, order: &Value) {
         "waitlist_entries",
         "wallet_passes",
     ];
-    assert_eq!(lists.map(|list| download[list].as_array().unwrap().len()), [3, 1, 1, 1, 1, 2, 1], "{text}");
+    assert_eq!(lists.map(|list| download[list].as_array().unwrap().len()), [4, 1, 1, 1, 1, 2, 1], "{text}");
     assert!(text.contains("marketing_consent") && download["is_complete"] == true, "{text}");
     for secret in
         [expect_str(&order["token"]), expect_str(&order["tickets"][0]["code"]), DEVICE, "?key=", FRIEND]

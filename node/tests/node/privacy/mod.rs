@@ -3,5 +3,5 @@
 pub(crate) mod account_deletion;
 mod bounded_deletion;
 pub(crate) mod erasure;
-mod guest_links;
+pub(crate) mod guest_links;
 mod markers;

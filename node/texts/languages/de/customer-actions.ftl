@@ -69,7 +69,7 @@ customer-remaining-unnamed = { $count ->
 }
 customer-remaining-payers = Buchungen, die eine andere Person bezahlt hat, behalten deren Daten.
 customer-remaining-account = Ein Konto und die Daten anderer Anbieter können Sie nicht löschen. Das kann der Kunde selbst auf dieser Website.
-customer-remaining-copies = Datensicherungen enthalten eine Kopie, bis sie ablaufen, und der Zahlungsdienst führt eigene Aufzeichnungen. Abbestellungen bleiben unter einem Pseudonym gespeichert, damit sie weiter gelten.
+customer-remaining-copies = Datensicherungen enthalten eine Kopie, bis sie ablaufen, und der Zahlungsdienst führt eigene Aufzeichnungen. Abbestellungen bleiben unter einem Pseudonym gespeichert, damit sie weiter gelten. Hashwerte des Namens mit den Kontaktdaten bleiben dauerhaft gespeichert, damit Ihre Importe die Person auslassen.
 customer-erase-confirm = Endgültig löschen
 customer-erased = Kunde gelöscht
 customer-erased-words = Die Daten des Kunden wurden gelöscht. Daten, die vorerst aufbewahrt werden müssen, werden später automatisch gelöscht.

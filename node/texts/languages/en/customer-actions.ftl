@@ -69,7 +69,7 @@ customer-remaining-unnamed = { $count ->
 }
 customer-remaining-payers = Bookings that another person has paid keep that person’s data.
 customer-remaining-account = An account and other sellers’ records are not yours to erase. The customer can erase them on this site.
-customer-remaining-copies = Backups keep a copy until they expire, and the payment provider keeps its own records. Opt-outs stay under a pseudonym, so that they still apply.
+customer-remaining-copies = Backups keep a copy until they expire, and the payment provider keeps its own records. Opt-outs stay under a pseudonym, so that they still apply. Hashes of the name with the contact details stay indefinitely, so that your imports leave the customer out.
 customer-erase-confirm = Erase permanently
 customer-erased = Customer erased
 customer-erased-words = The customer’s data was erased. Any data that must be retained for now is erased automatically later.

@@ -69,7 +69,7 @@ customer-remaining-unnamed = { $count ->
 }
 customer-remaining-payers = Las reservas pagadas por otra persona conservan los datos de esa persona.
 customer-remaining-account = Usted no puede borrar una cuenta ni los datos de otros vendedores. El cliente puede hacerlo en este sitio.
-customer-remaining-copies = Las copias de seguridad guardan una copia hasta que caducan, y el proveedor de pagos conserva sus propios registros. Las bajas se conservan con un seudónimo para que sigan vigentes.
+customer-remaining-copies = Las copias de seguridad guardan una copia hasta que caducan, y el proveedor de pagos conserva sus propios registros. Las bajas se conservan con un seudónimo para que sigan vigentes. Se conservan indefinidamente hashes del nombre con los datos de contacto, para que sus importaciones omitan a esta persona.
 customer-erase-confirm = Borrar definitivamente
 customer-erased = Cliente borrado
 customer-erased-words = Los datos del cliente se han borrado. Los que deban conservarse por ahora se borrarán automáticamente más adelante.

@@ -156,6 +156,7 @@ pub(crate) fn render_download(
         wallet_passes,
         // They only repeat the e-mail address and the bookings.
         email_records: _,
+        kept_customers: _,
         gaps,
     } = &download.data;
     let bookings =

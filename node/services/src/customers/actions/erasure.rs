@@ -99,7 +99,7 @@ pub async fn erase_customer(
                 .map(|()| None);
         }
     };
-    let options = ErasureOptions { key, named: Some(record), deleted_account: None };
+    let options = ErasureOptions { key, named: Some(record), ..ErasureOptions::default() };
     context.selling().erase_data(&review.data, options).await?;
     audit_notes::note_change(None, counted(review.customer.records.all.len(), "record", "records"));
     Ok(Some(review))

@@ -1,8 +1,10 @@
 //! Decides which records belong to a seller's list of one customer. The list ends at that seller and the caller's venues.
 //!
 //! Relatives can share an e-mail address. A ticket or conversation is the customer's if it has their name. One without a
-//! name, and a waitlist entry, is theirs only if the seller knows nobody else under the e-mail address.
+//! name, and a waitlist entry, is theirs only if the seller knows nobody else under the e-mail address, or if it is a
+//! conversation about their own order.
 
+use std::cmp::Reverse;
 use std::collections::BTreeSet;
 
 use marquee_compile_once::compile_once;
@@ -123,19 +125,31 @@ impl CustomerSearch<'_> {
     /// Adds the declined attempts, received tickets, donations, conversations and waitlist entries of one e-mail address.
     async fn add_mailbox(&mut self, email: &EmailAddress) {
         let mut found = Search::new(self.search.selling, self.search.selection.clone());
-        let mut orders = found.find_orders(email, Vec::new()).await;
+        let is_placeholder = found.is_placeholder(email).await;
+        let mut orders: Vec<Order> = Vec::new();
+        let mut customers = Vec::new();
+        if is_placeholder {
+            for name in &self.names {
+                orders.extend(found.find_orders(email, name, Vec::new()).await);
+            }
+            orders.sort_by_key(|order| Reverse(order.id));
+            orders.dedup_by_key(|order| order.id);
+        } else {
+            orders = found.find_orders(email, "", Vec::new()).await;
+            customers = found.find_customers(email).await;
+        }
         orders.retain(|order| self.is_covered(order.performance));
         found.add_venue_records(email).await;
         found.add_conversations(email, None).await;
         found.add_notified_entries(vec![WaitlistMember::Guest(email.clone())]).await;
-        let customers = found.find_customers(email).await;
         let donors = found.find_donors(email).await;
 
         let seller = self.customer.grant.organization;
         let customers = customers.iter().map(|found| &found.customer).filter(|known| known.seller == seller);
         let people = orders.iter().flat_map(Order::people).filter(|who| has_email(who, email));
         let names = people.map(|who| &who.name).chain(customers.map(|known| &known.name));
-        let is_shared = names.filter(|name| !name.is_empty()).any(|name| !self.has_name(name));
+        let is_shared =
+            is_placeholder || names.filter(|name| !name.is_empty()).any(|name| !self.has_name(name));
 
         let mut listed: BTreeSet<OrderId> =
             self.customer.records.history.orders.iter().map(|order| order.id).collect();
@@ -185,8 +199,8 @@ impl CustomerSearch<'_> {
         for thread in found.conversations {
             let Conversation { order, requester, .. } = &thread.conversation;
             let is_about_own_order = self.search.data.orders.iter().any(|own| Some(own.id) == *order);
-            if is_about_own_order
-                || (self.can_read(&thread.conversation) && self.claims(&requester.name, is_shared))
+            if self.can_read(&thread.conversation)
+                && self.claims(&requester.name, is_shared && !is_about_own_order)
             {
                 self.search.data.conversations.push(thread);
             }

@@ -53,7 +53,7 @@ impl CustomerReader<'_> {
     }
 
     /// Returns whether more than [`MAX_SHARING`] names use an e-mail address, with or without a customer record.
-    pub(super) fn has_too_many_names(&self, selection: &Selection, email: &str) -> Result<bool, FatalError> {
+    pub(crate) fn has_too_many_names(&self, selection: &Selection, email: &str) -> Result<bool, FatalError> {
         let mut names = self.index.buyer_names(&self.scopes, email, MAX_SHARING + 1)?;
         // A subscriber can have several renewals.
         let subscribers = self.subscribers(selection, &fold(email), 4 * MAX_SHARING)?;
