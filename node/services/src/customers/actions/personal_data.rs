@@ -147,9 +147,11 @@ impl CustomerSearch<'_> {
         let seller = self.customer.grant.organization;
         let customers = customers.iter().map(|found| &found.customer).filter(|known| known.seller == seller);
         let people = orders.iter().flat_map(Order::people).filter(|who| has_email(who, email));
-        let names = people.map(|who| &who.name).chain(customers.map(|known| &known.name));
-        let is_shared =
-            is_placeholder || names.filter(|name| !name.is_empty()).any(|name| !self.has_name(name));
+        let has_other_name = people
+            .map(|who| &who.name)
+            .chain(customers.map(|known| &known.name))
+            .any(|name| !name.is_empty() && !self.has_name(name));
+        let is_shared = is_placeholder || has_other_name;
 
         let mut listed: BTreeSet<OrderId> =
             self.customer.records.history.orders.iter().map(|order| order.id).collect();
