@@ -24,21 +24,20 @@ impl Reader<'_> {
             sale = self.stored_supplement(first)?.package.unwrap_or(sale);
         }
         let (Some(renewal), Some(order)) = (sale.renewal, self.stored_order(id)?) else { return Ok(None) };
+        let renewal = self.office_row::<Renewal>(sale.package.0, renewal.0)?;
+        let has_customer = renewal.as_ref().is_none_or(|row| row.customer.is_some());
         let subscriber = match self.linked_customer(CustomerRecord::Order(id))? {
-            Some(customer) if customer.has_email(&order.buyer.email) => return Ok(None),
-            Some(customer) => Buyer {
+            Some(customer) if !customer.has_email(&order.buyer.email) => Buyer {
                 name: customer.name,
                 email: customer.email,
                 language: customer.language,
                 account: None,
             },
+            Some(_buyer) if has_customer => return Ok(None),
             // A handover may have given the season ticket away.
-            None if order.former_secrets().next().is_some() => return Ok(None),
+            _ if order.former_secrets().next().is_some() => return Ok(None),
             // The subscriber never had a customer, or the payer's erasure has unlinked the order.
-            None => self
-                .office_row::<Renewal>(sale.package.0, renewal.0)?
-                .map(|row| row.buyer)
-                .unwrap_or_default(),
+            _ => renewal.map(|row| row.buyer).unwrap_or_default(),
         };
         let is_buyer = is_same_text(&subscriber.email, &order.buyer.email)
             || (!subscriber.name.is_empty() && is_same_text(&subscriber.name, &order.buyer.name));

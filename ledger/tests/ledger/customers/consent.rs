@@ -3,7 +3,7 @@
 use marquee_ledger::box_office::phone_orders::PaymentLinkRequest;
 use marquee_ledger::box_office::till::{Operation, RequestedSeats, Sale, TillTransaction};
 use marquee_ledger::box_office::till_basket::{BasketItem, BasketSale, BasketTransaction, TillBasket};
-use marquee_ledger::command::Secret;
+use marquee_ledger::command::{OrderRequest, Secret};
 use marquee_ledger::customers::marketing::MarketingChoice;
 use marquee_ledger::orders::order::Buyer;
 use marquee_ledger::{Command, HoldId, OrderId, levels};
@@ -11,7 +11,7 @@ use marquee_ledger::{Command, HoldId, OrderId, levels};
 use super::{ann, buyer, new_shop, note, reservation, ring, sale, with_pick};
 use crate::box_office::basket_till::{CASH, seat, till_id};
 use crate::checkout::baskets::{Shop, performance};
-use crate::fixture::secret_for;
+use crate::fixture::{sandbox_payment, secret_for};
 
 fn consent_shop() -> Shop {
     let mut shop = new_shop();
@@ -106,15 +106,17 @@ fn a_phone_order_gets_the_consent_of_the_call_only_with_the_links_email_address(
     shop.send_link_to(redirected, "bo@example.com", false);
 
     let bo = buyer("Bo", "bo@example.com");
-    for (hold, payer, expected) in [
-        (paid, ann(), granted),
-        (reserved, ann(), granted),
-        (passed_on, bo.clone(), None),
-        (redirected, bo, None),
-    ] {
+    for (hold, payer, expected) in
+        [(paid, ann(), granted), (passed_on, bo.clone(), None), (redirected, bo, None)]
+    {
         let order = shop.pay_online(&[hold], payer);
         assert_eq!(shop.choice_of(order), expected);
     }
+    let request =
+        OrderRequest { hold: reserved, secret: secret_for("ann"), buyer: ann(), payment: sandbox_payment() };
+    shop.apply(Command::PlaceOrder(request)).unwrap();
+    assert_eq!(shop.choice_of(shop.newest_order(0)), granted);
+
     shop.0.now_ms += 1_000;
     shop.submit(&sale(0, RequestedSeats::Reserved(collected), ann())).unwrap();
     assert_eq!(shop.choice_of(shop.newest_order(0)), granted);

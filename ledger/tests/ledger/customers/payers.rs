@@ -5,6 +5,7 @@ use marquee_ledger::command::{BuyerChange, Secret};
 use marquee_ledger::customers::contact::ContactInput;
 use marquee_ledger::orders::buyer_change::BuyerChangeKind;
 use marquee_ledger::orders::order::Buyer;
+use marquee_ledger::privacy::erasure::Erasure;
 use marquee_ledger::{AccountId, Command, OrderId, levels};
 
 use super::{ann, buyer, new_shop, note};
@@ -48,7 +49,8 @@ fn the_payer_keeps_their_details_and_outlives_the_subscriber() {
 #[test]
 fn erasing_the_payer_leaves_the_subscriber_and_their_notices() {
     let (mut shop, order) = renew(note("#jo#"), ann());
-    shop.apply(Command::Anonymise { orders: vec![order], account: None, erasure: None }).unwrap();
+    let erasure = Some(Erasure { scope: shop.order(order).buyer_erasure_scope(), invoices_before_ms: 0 });
+    shop.apply(Command::Anonymise { orders: vec![order], account: None, erasure }).unwrap();
     assert_eq!(shop.rows_with(["#payer#", "#jo#"]), [0, 1]);
     assert_eq!(notified(&shop, order).as_deref(), Some(SUBSCRIBER));
 }
