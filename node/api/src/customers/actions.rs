@@ -6,6 +6,7 @@ use marquee_http::routing::Routes;
 use marquee_http::{App, api_handler, routes};
 use marquee_ledger::OrderId;
 use marquee_services::RequestContext;
+use marquee_services::box_office::customer_picks::format_pick;
 use marquee_services::customers::actions;
 use marquee_services::customers::actions::{EmailConfirmation, ErasureReview, MERGE_FIELDS};
 use marquee_services::problem::{Problem, kinds};
@@ -83,6 +84,9 @@ struct CustomerErasureReview {
     reservations: Vec<String>,
     /// The other names on records with the customer's e-mail address. Those records stay, unless you merge them first.
     other_names: Vec<String>,
+    /// The other customers with the same name, and the same phone number or postal address. They stay, unless you first
+    /// pass each as `customer` to a merge.
+    duplicates: Vec<String>,
     /// Ids of the tickets that others transferred or offered to the customer. They stay valid.
     received_tickets: Vec<String>,
     /// Ids of the bookings that were handed over, and lose the customer as their donor.
@@ -191,7 +195,7 @@ async fn review_erasure(
     path: CustomerReference,
     context: RequestContext,
 ) -> Result<axum::Json<CustomerErasureReview>, Problem> {
-    let ErasureReview { customer, data, shared, version, upcoming, retained } =
+    let ErasureReview { customer, data, shared, duplicates, version, upcoming, retained } =
         actions::review_erasure(&context, path.record).await?;
     let listed = &customer.records.history.orders;
     let attempts = data.orders.iter().filter(|order| order.is_unpaid_attempt() && !listed.contains(order));
@@ -214,6 +218,7 @@ async fn review_erasure(
         renewals: renewals.collect(),
         reservations: customer.reservations().map(|(_performance, id)| id.to_string()).collect(),
         other_names: customer.other_names().map(|other| other.1.clone()).collect(),
+        duplicates: duplicates.iter().map(|found| format_pick(found.customer)).collect(),
         received_tickets: data
             .received_tickets
             .iter()

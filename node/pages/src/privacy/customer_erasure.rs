@@ -7,6 +7,7 @@ use marquee_ledger::customers::contact::ContactDetails;
 use marquee_ledger::customers::contact_records::CustomerRecord;
 use marquee_ledger::customers::is_same_text;
 use marquee_ledger::privacy::erasure::RetainedData;
+use marquee_services::box_office::customer_picks::format_pick;
 use marquee_services::customers::actions;
 use marquee_services::customers::actions::{ErasureReview, SharedRecords, format_reference};
 use marquee_services::problem::{Problem, kinds};
@@ -37,6 +38,8 @@ struct ErasurePage {
 struct Remaining {
     /// Each name whose bookings stay, and the reference for a merge, which a reservation lacks.
     other_names: Vec<(String, String)>,
+    /// The name and the reference of each other customer who may be the same person.
+    duplicates: Vec<(String, String)>,
     shared: SharedRecords,
     has_other_payers: bool,
     retained: RetainedData,
@@ -136,11 +139,13 @@ async fn build_page(organizer: &OrganizerContext, record: CustomerRecord) -> Res
 impl Remaining {
     fn new(review: &ErasureReview) -> Self {
         let customer = &review.customer;
+        let duplicates = review.duplicates.iter();
         Self {
             other_names: customer
                 .other_names()
                 .map(|(record, name)| (name.clone(), format_reference(*record)))
                 .collect(),
+            duplicates: duplicates.map(|found| (found.name.clone(), format_pick(found.customer))).collect(),
             shared: review.shared.clone(),
             has_other_payers: !customer.records.paid_by_others.is_empty(),
             retained: review.retained,

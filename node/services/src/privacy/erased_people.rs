@@ -22,6 +22,7 @@ use marquee_state::directory::ErasedPersonRecord;
 use marquee_state::sales_index::views::phones::phone_endings;
 
 use crate::customers::queries::customer_lookup::CustomerSearchQuery;
+use crate::orders::search::name_cost::HONORIFICS;
 
 const DAY_MS: u64 = 86_400_000;
 /// The number of records that are written at once.
@@ -156,9 +157,16 @@ impl ErasedPeople {
     }
 }
 
+/// Returns whether two people have the same name, and the same phone number or postal address, as an import compares them.
+pub(crate) fn has_same_details(one: (&str, &ContactDetails), other: (&str, &ContactDetails)) -> bool {
+    let hashes = hash_details(&[0; 32], one.0, "", &one.1.phone.text, &one.1.address.text);
+    let others = hash_details(&[0; 32], other.0, "", &other.1.phone.text, &other.1.address.text);
+    hashes.iter().any(|hash| others.contains(hash))
+}
+
 /// Returns a hash of the name with each detail. These are stored, so a change to their input forgets everybody.
 fn hash_details(key: &[u8; 32], name: &str, email: &str, phone: &str, address: &str) -> Vec<u128> {
-    let name = sorted_words(name);
+    let name = normalize_name(name);
     let mut details = Vec::new();
     if !email.is_empty() {
         details.push(("email", email.to_lowercase()));
@@ -179,6 +187,14 @@ fn hash_details(key: &[u8; 32], name: &str, email: &str, phone: &str, address: &
         u128::from_be_bytes(bytes)
     };
     details.into_iter().map(hash).collect()
+}
+
+/// Drops forms of address, unless only a surname would remain: `Mr King` and `Mrs King` are two people.
+fn normalize_name(name: &str) -> String {
+    let sorted = sorted_words(name);
+    let words: Vec<&str> = sorted.split(' ').filter(|word| !HONORIFICS.contains(word)).collect();
+    let untitled = (words.len() > 1).then(|| words.join(" "));
+    untitled.unwrap_or(sorted)
 }
 
 /// Makes `King, Ada` and `Ada King` the same.
@@ -205,6 +221,8 @@ mod tests {
         });
         assert_eq!(hashes, expected);
         assert!(hash_details(&key, "Zoë King", "", "", "London").is_empty());
+        assert_eq!(normalize_name("Mrs. Siân O'Brien"), normalize_name("Siân O’Brien"));
+        assert_ne!(normalize_name("Mr King"), normalize_name("Mrs King"));
     }
 
     #[test]

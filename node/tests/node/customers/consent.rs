@@ -6,7 +6,8 @@ use marquee_services::messaging::email_preferences::{fetch_opt_outs, resubscribe
 use marquee_state::messages::{MailboxId, OptOuts, Topic};
 use serde_json::{Value, json};
 
-use super::audiences::{all_items, buy};
+use super::audiences::{all_items, buy, download};
+use super::contacts::sell;
 use crate::back_office::organizer_browser;
 use crate::box_office::{OfficeClient, best_seats_sale, expect_str, open_till, till_path};
 use crate::checkout::page::assert_shows;
@@ -106,6 +107,24 @@ async fn one_withdrawal_covers_all_email_addresses_of_a_merged_customer() {
     seller.post(&format!("customers/{id}/consent-withdrawal"), Value::Null).await;
     assert!(consenting(&seller, &work).await.is_empty());
     assert_eq!(all_items(&seller, "consent-withdrawals?since=").await.len(), 2);
+    show.close().await;
+}
+
+#[tokio::test]
+async fn both_downloads_have_the_consent_of_a_customer_without_a_confirmed_email_address() {
+    let show = SalesFixture::without_webhooks().await;
+    let (office, _seller, clerk) = open_till(&show).await;
+    sell(&show, &clerk, json!({"name": "Noel Ray", "contact": {"phone": "312 555 0100"}})).await;
+    let found = clerk.get(&format!("offices/{office}/customers?q=noel")).await;
+    let picked = found["items"][0]["customer"].clone();
+    let email = "noel@example.com";
+    let sale = json!({"customer": picked, "name": "Noel Ray", "email": email, "marketing_consent": true});
+    sell(&show, &clerk, sale).await;
+    for path in ["/organizer/customers.csv", "/organizer/customers.csv?consent=yes"] {
+        let rows = download(&show, path).await;
+        let listed = Vec::from_iter(rows.iter().map(|row| [&row["email"], &row["marketing_consent"]]));
+        assert_eq!(listed, [[email, "yes"]], "{path}");
+    }
     show.close().await;
 }
 

@@ -57,3 +57,26 @@ async fn online_orders_lose_the_rejected_name_at_every_venue_and_under_both_emai
     assert_eq!(name_on(&son).await, "Max Abbott");
     show.close().await;
 }
+
+#[tokio::test]
+async fn an_erasure_review_names_a_duplicate_until_it_is_merged() {
+    let show = SalesFixture::without_webhooks().await;
+    let (_office, seller, clerk) = open_till(&show).await;
+    let ann = sell(&show, &clerk, json!({"name": "Ann Lee", "contact": {"phone": "312 555 0100"}})).await;
+    for (name, phone) in
+        [("Ann Lee", "312-555-0100"), ("Ann Lee", "312 555 0199"), ("Bo Lee", "312 555 0100")]
+    {
+        sell(&show, &clerk, json!({"name": name, "contact": {"phone": phone}})).await;
+    }
+    let erasure = format!("customers/{ann}/erasure");
+    let review = seller.get(&erasure).await;
+    assert_eq!(review["duplicates"].as_array().unwrap().len(), 1, "{review}");
+    let duplicate = expect_str(&review["duplicates"][0]);
+    let link = format!("merge?customer={duplicate}");
+    let page = organizer_browser(&show.house).get(&format!("/organizer/{erasure}")).await;
+    assert_shows(&page, 200, &["has the same phone number or postal address", link.as_str()]);
+
+    seller.post(&format!("customers/{ann}/merge"), json!({"customer": duplicate})).await;
+    assert_eq!(seller.get(&erasure).await["duplicates"], json!([]));
+    show.close().await;
+}

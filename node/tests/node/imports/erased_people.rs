@@ -30,7 +30,7 @@ async fn tickets_lose_a_buyer_whose_name_and_one_detail_match() {
     let show = Box::pin(SalesFixture::open()).await;
     let file = "order,barcode,seat,price,status,name,email,phone,address,note,consent\n\
         1,001,A1,9,paid,\"KING, Ada\",ada@example.com,,,Aisle,yes\n\
-        2,002,A2,9,paid,Ada King,,+44 20 7946 0001,,,\n\
+        2,002,A2,9,paid,Mrs Ada King,,+44 20 7946 0001,,,\n\
         3,003,A3,9,paid,Ada King,old@example.com,,\"9 Elm St., Troy\",,\n\
         4,004,A4,9,paid,,ada@example.com,,,,\n\
         5,005,A5,9,paid,Ada King,,,,,\n\

@@ -63,6 +63,7 @@ customer-retained-count = Die Tickets zählen bis zum Verkaufsende unter einem P
 customer-erase-counts = Alles, was gelöscht wird
 customer-remaining = Daten, die bleiben
 customer-remaining-name = Einträge auf den Namen { $name } bleiben, weil sie nur dieselbe E-Mail-Adresse haben.
+customer-remaining-duplicate = Ein weiterer Kunde, { $name }, hat dieselbe Telefonnummer oder Postanschrift. Seine Daten bleiben. Ist es dieselbe Person, löschen Sie auch diesen Kunden.
 customer-remaining-unnamed = { $count ->
     [one] { $count } Eintrag ohne Namen (Warteliste, Ticket oder Anfrage) bleibt, weil mehrere Personen die E-Mail-Adresse nutzen.
    *[other] { $count } Einträge ohne Namen (Warteliste, Ticket oder Anfrage) bleiben, weil mehrere Personen die E-Mail-Adresse nutzen.

@@ -63,6 +63,7 @@ customer-retained-count = The tickets count toward the ticket limit under a pseu
 customer-erase-counts = Everything that is erased
 customer-remaining = Data that stays
 customer-remaining-name = Records under the name { $name } stay, because they only share the e-mail address.
+customer-remaining-duplicate = Another customer, { $name }, has the same phone number or postal address. That customer’s data stays. If this is the same person, erase that customer too.
 customer-remaining-unnamed = { $count ->
     [one] { $count } waiting list entry, ticket or conversation without a name stays, because several people share the e-mail address.
    *[other] { $count } waiting list entries, tickets or conversations without a name stay, because several people share the e-mail address.

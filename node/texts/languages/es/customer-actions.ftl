@@ -63,6 +63,7 @@ customer-retained-count = Las entradas cuentan para el límite de entradas bajo 
 customer-erase-counts = Todo lo que se borra
 customer-remaining = Datos que se conservan
 customer-remaining-name = Los registros a nombre de { $name } se conservan, porque solo comparten la dirección de correo.
+customer-remaining-duplicate = Otro cliente, { $name }, tiene el mismo teléfono o la misma dirección postal. Sus datos se conservan. Si se trata de la misma persona, borre también ese cliente.
 customer-remaining-unnamed = { $count ->
     [one] Se conserva { $count } registro sin nombre (lista de espera, entrada o consulta), porque varias personas comparten la dirección de correo.
    *[other] Se conservan { $count } registros sin nombre (lista de espera, entrada o consulta), porque varias personas comparten la dirección de correo.

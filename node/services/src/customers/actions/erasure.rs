@@ -13,9 +13,13 @@ use marquee_ledger::{Order, OrderId, RequestKey};
 use marquee_state::organizations::Capability;
 
 use super::personal_data::{SharedRecords, find_customer_data};
-use super::{authorize_manager, load_managed_customer, require_complete, succeed_if_repeated};
+use super::{
+    authorize_manager, find_other_customers, load_managed_customer, require_complete, succeed_if_repeated,
+};
 use crate::customers::contacts::CustomerProfile;
+use crate::customers::queries::customer_lookup::CustomerMatch;
 use crate::privacy::download::read_retained;
+use crate::privacy::erased_people::has_same_details;
 use crate::privacy::erasure::ErasureOptions;
 use crate::privacy::inventory::PersonalData;
 use crate::{Problem, RequestContext};
@@ -28,6 +32,8 @@ pub struct ErasureReview {
     pub data: PersonalData,
     /// The records that stay, because they may be a relative's.
     pub shared: SharedRecords,
+    /// The other customers with the same name, and the same phone number or postal address. They stay.
+    pub duplicates: Vec<CustomerMatch>,
     /// Changes whenever the customer gains or loses a record.
     pub version: String,
     /// The number of valid tickets of each order whose performance has not started. They stay valid.
@@ -63,6 +69,7 @@ async fn review(context: &RequestContext, mut customer: CustomerProfile) -> Resu
     let (data, shared) = find_customer_data(context, &customer).await?;
     let (retained, gaps) = read_retained(context.replica(), &data).await;
     require_complete(&gaps)?;
+    let duplicates = find_duplicates(context, &customer).await?;
     let is_upcoming = |order: &&Order| {
         let performance = context.selling().performance_or_draft(order.performance);
         order.kind().is_admission()
@@ -71,7 +78,37 @@ async fn review(context: &RequestContext, mut customer: CustomerProfile) -> Resu
     let orders = customer.records.history.orders.iter().filter(is_upcoming);
     let counts = orders.map(|order| (order.id, order.valid_tickets().count()));
     let upcoming = counts.filter(|(_id, count)| *count > 0).collect();
-    Ok(ErasureReview { version: version_of(&customer, &data), customer, data, shared, upcoming, retained })
+    let version = version_of(&customer, &data);
+    Ok(ErasureReview { customer, data, shared, duplicates, version, upcoming, retained })
+}
+
+#[compile_once]
+async fn find_duplicates(
+    context: &RequestContext,
+    customer: &CustomerProfile,
+) -> Result<Vec<CustomerMatch>, Problem> {
+    let contact = customer.records.contact();
+    let mut searches: Vec<String> = Vec::new();
+    if !contact.phone.text.is_empty() {
+        searches.push(contact.phone.text.clone());
+    }
+    // Postal addresses have no index.
+    if !contact.address.text.is_empty() {
+        searches.push(customer.name.clone());
+    }
+    let mut duplicates: Vec<CustomerMatch> = Vec::new();
+    for text in searches {
+        let (matches, gaps) = find_other_customers(context, customer, text, false).await;
+        require_complete(&gaps)?;
+        for found in matches {
+            let is_listed = duplicates.iter().any(|known| known.customer == found.customer);
+            let own = (customer.name.as_str(), &contact);
+            if !is_listed && has_same_details(own, (found.name.as_str(), &found.contact)) {
+                duplicates.push(found);
+            }
+        }
+    }
+    Ok(duplicates)
 }
 
 /// Erases the records of the review, and returns that. It returns `None` for the repetition of a finished request.

@@ -150,6 +150,7 @@ impl CustomerScan {
     /// out, because they would move their buyers to a part of the list that has been read.
     ///
     /// A scan of the customers with consent is a mailing list: it has one row for each e-mail address that has consent.
+    /// In any other scan, a person without a current e-mail address has the first one with consent.
     pub async fn next_batch(&mut self) -> Option<Vec<Customer>> {
         if self.is_finished {
             return None;
@@ -158,6 +159,12 @@ impl CustomerScan {
         if self.lists_people && self.consent == Some(true) {
             rows = rows.iter().flat_map(Customer::per_email).collect();
             rows.retain(|row| row.has_consent() && self.mailed.insert(row.email.clone()));
+        }
+        for row in rows.iter_mut().filter(|row| row.email.is_empty()) {
+            let consenting = row.per_email().find(Customer::has_consent);
+            if let Some(consenting) = consenting {
+                *row = consenting;
+            }
         }
         Some(rows)
     }
