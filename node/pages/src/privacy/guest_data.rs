@@ -20,6 +20,8 @@ struct GuestDataPage {
     here: String,
     email: String,
     counts: Vec<RecordCount>,
+    /// The keys of the texts about the consequences of an erasure.
+    warnings: Vec<&'static str>,
     retained: RetainedData,
     kept: KeptCustomers,
     is_incomplete: bool,
@@ -107,6 +109,20 @@ pub(super) fn count_records(data: &PersonalData) -> Vec<RecordCount> {
         .collect()
 }
 
+/// Returns the keys of the warnings that apply to the person's records.
+fn list_warnings(data: &PersonalData) -> Vec<&'static str> {
+    let has_tickets = data.has_tickets();
+    let has_payments = !data.orders.is_empty() || !data.donations.is_empty() || data.other_order_count() > 0;
+    let warnings = [
+        ("personal-data-erase-seats", !data.renewals.is_empty() || !data.reservations.is_empty()),
+        ("personal-data-erase-waitlists", !data.waitlist_entries.is_empty()),
+        ("personal-data-erase-payments", has_payments),
+        ("erasure-tickets", has_tickets),
+        ("erasure-no-notices", has_tickets),
+    ];
+    warnings.into_iter().filter_map(|(key, applies)| applies.then_some(key)).collect()
+}
+
 /// Offers a new link in place of an expired one, and refers the owner of a widely shared mailbox to support.
 fn respond<T>(
     page_context: &PageContext,
@@ -137,6 +153,7 @@ fn render(
         here: link_path(token),
         email: guest.email.to_string(),
         counts: count_records(&guest.data),
+        warnings: list_warnings(&guest.data),
         retained: guest.retained,
         kept: guest.data.kept_customers,
         is_incomplete: !guest.data.gaps.is_empty(),

@@ -8,13 +8,14 @@ use marquee_compile_once::compile_once;
 use marquee_ledger::customers::contact::ContactDetails;
 use marquee_ledger::customers::fold_text;
 use marquee_ledger::privacy::erasure::RetainedData;
-use marquee_ledger::{OrderId, OrganizationId};
+use marquee_ledger::{Order, OrderId, OrganizationId};
 use marquee_state::accounts::EmailAddress;
 use marquee_state::support::Author;
 
 use super::inventory::PersonalData;
 use crate::accounts::detail_queries::account_details;
 use crate::customers::queries::customer_lookup::{BuyerData, BuyerDataQuery};
+use crate::orders::account_lists::GROUP_TIMEOUT;
 use crate::orders::remote_records::RemoteRecords;
 use crate::sales::SalesService;
 use crate::support::booking_reference::hide_lookup;
@@ -25,6 +26,8 @@ pub struct Download {
     pub data: PersonalData,
     /// The documents and door notes of the person's own orders.
     pub buyer: BuyerData,
+    /// The orders of the person's donations. They have another buyer now, so only the donation may be rendered.
+    pub donation_orders: Vec<Order>,
     /// The records of the orders that this node does not store.
     pub remote: RemoteRecords,
 }
@@ -39,10 +42,14 @@ impl Download {
         let (buyer, gaps) =
             read_buyer_data(replica, data.orders.iter().map(|order| order.id).collect()).await;
         data.gaps.venues.extend(gaps.unreachable);
+        let donated: Vec<OrderId> = data.donations.iter().map(|donor| donor.order).collect();
+        let read = replica.context().reachable_orders(replica.id(), &donated, GROUP_TIMEOUT).await;
+        data.gaps.venues.extend(read.unavailable.iter().map(|id| id.partition()));
+        let donation_orders: Vec<Order> = read.orders.into_iter().map(|(order, _receipt)| order).collect();
         let orders = data.orders.iter().chain(data.received_tickets.iter().map(|ticket| &ticket.order));
         let ids: BTreeSet<OrderId> = orders.map(|order| order.id).collect();
         let remote = RemoteRecords::fetch(replica, &Vec::from_iter(ids)).await?;
-        Ok(Self { data, buyer, remote })
+        Ok(Self { data, buyer, donation_orders, remote })
     }
 
     /// Returns the contact details that the owner of a mailbox may see, and removes all others from the renewals. See

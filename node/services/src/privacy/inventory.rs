@@ -185,6 +185,12 @@ impl PersonalData {
         identities
     }
 
+    /// Returns whether an erasure covers a received ticket, or an order that is booked or awaits its payment.
+    #[must_use]
+    pub fn has_tickets(&self) -> bool {
+        !self.received_tickets.is_empty() || self.erased_orders().any(Order::occupies_seats)
+    }
+
     /// Returns the number of orders that an erasure covers although they lack the e-mail address of the request.
     #[must_use]
     pub fn other_order_count(&self) -> usize {

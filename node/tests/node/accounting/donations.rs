@@ -13,7 +13,8 @@ use crate::gift_cards::sales::pdf_text;
 use crate::messaging::transactional_email::{start_with_mail, wait_for_email};
 use crate::packages::pages::wait_until;
 use crate::pricing::sales_rule_pages::submit;
-use crate::web::pages::body_text;
+use crate::privacy::guest_links::data_link;
+use crate::web::pages::{Browser, body_text};
 
 const NOTE: &str = "No goods <or> services were provided.";
 
@@ -134,12 +135,29 @@ async fn a_handover_lists_what_it_deletes_and_the_donor_stays_until_their_erasur
         &["buyer-loses\">The billing address", "buyer-donor", "Hand over and send tickets"],
     );
     assert!(!body_text(&review).contains("The phone number"));
+    let back = [fields.as_slice(), &[("edit", "yes")]].concat();
+    let typed = ["buyer-form", "value=\"bo@example.com\"", "value=\"handover\" checked", "value=\"Gift\""];
+    assert_shows(&staff.submit(&review, &path, &back).await, 200, &typed);
 
     let handover = json!({"name": "Bo", "email": "bo@example.com", "reason": "Gift"});
     let handed = as_seller(&show, "PATCH", &booking, handover).await;
     assert_shows(&handed, 200, &["bo@example.com"]);
     assert!(!body_text(&handed).contains("Ada Ltd"));
     assert_eq!(donors().await, ["Ada ada@example.com"]);
+    for step in ["cancel", "cancel?review=all"] {
+        let page = staff.get(&format!("{booking}/{step}")).await;
+        assert_shows(&page, 200, &["the payment method that paid for the booking"]);
+    }
+
+    let mut guest = Browser::new(&show.house);
+    let link = data_link(&show, "ada@example.com");
+    let page = guest.get(&link).await;
+    assert_shows(&page, 200, &["Payment records are kept"]);
+    assert!(!body_text(&page).contains("stay valid") && !body_text(&page).contains("go on sale"));
+    let export = guest.get(&format!("{link}/export.json")).await.json();
+    assert_eq!(export["donations"][0]["amount"], json!({"amount": 30_000, "currency": "USD"}));
+    assert!(export["donations"][0]["donated_at"].is_string());
+    assert!(!export.to_string().contains("bo@example.com"), "{export}");
 
     let selling = &show.house.app.selling;
     let order = || selling.order_with_receipt(id.parse().unwrap()).unwrap().unwrap().order;

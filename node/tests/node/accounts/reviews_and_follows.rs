@@ -7,6 +7,7 @@ use marquee_state::catalog::{Action, ActionRequest, Actor, Outcome};
 use serde_json::{Value, json};
 
 use crate::accounts::email_verification::sign_in_browser;
+use crate::checkout::page::assert_shows;
 use crate::fixtures::sales_fixture::{ORGANIZER, PASSWORD, STRANGER, SalesFixture};
 use crate::fixtures::test_node::TestResponse;
 use crate::web::pages::{Browser, assert_page, body_text};
@@ -201,6 +202,8 @@ async fn a_deleted_account_leaves_no_review() {
             let gone =
                 browser.submit_once(&page, "/account/deletion", &[("current_password", PASSWORD)]).await;
             assert_eq!(gone.header("location"), "/account-deleted?retained=");
+            assert_shows(&page, 200, &["their seats will go on sale"]);
+            assert_shows(&browser.get("/account-deleted?retained=").await, 200, &["kept for you go on sale"]);
         } else {
             let gone = delete(&show, "/v1/accounts/me", &ann, &json!({"current_password": PASSWORD})).await;
             assert_eq!(gone.status, 204);

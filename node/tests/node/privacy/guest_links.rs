@@ -162,7 +162,7 @@ async fn the_link_goes_only_to_a_known_mailbox_and_expires() {
         &["mail-sent"],
     );
     let link = open_data_link(&mut guest, &catcher, FAMILY).await;
-    assert_shows(&guest.get(&link).await, 200, &[FAMILY, "Download my data"]);
+    assert_shows(&guest.get(&link).await, 200, &[FAMILY, "Download my data", "your link stay valid"]);
     assert!(catcher.messages().iter().all(|email| email.to != ["nobody@example.com"]));
 
     let app = &show.house.app;

@@ -5,6 +5,7 @@ use axum::http::header;
 use axum::response::{IntoResponse, Response};
 use marquee_formats::timestamps::format_timestamp;
 use marquee_http::App;
+use marquee_ledger::accounting::donors::Donor;
 use marquee_ledger::packages::{Package, Renewal};
 use marquee_ledger::{Order, PerformanceId};
 use marquee_services::catalog::hall::SeatIdPrefix;
@@ -19,7 +20,9 @@ use utoipa::ToSchema;
 
 use crate::accounting::documents::{BillingDocumentBody, render_document};
 use crate::orders::body::{OrderBody, OrderRenderer};
+use crate::orders::donations::donation_line;
 use crate::packages::renewal_body::RenewalBody;
+use crate::references::MoneyBody;
 use crate::support::bodies::ExportedConversation;
 use crate::tickets::body::{TicketDetailsBody, render_ticket};
 
@@ -93,6 +96,10 @@ struct ExportedDonation {
     name: String,
     /// The donor's e-mail address.
     email: String,
+    /// The donation before any refund, or null if its venue did not respond.
+    amount: Option<MoneyBody>,
+    /// The time of the donation, or null if its venue did not respond.
+    donated_at: Option<String>,
 }
 
 /// An open reservation.
@@ -170,11 +177,7 @@ pub(crate) fn render_download(
         name: offer.person.name.clone(),
         performance: ExportedPerformance::new(app, offer.order.performance),
     });
-    let donations = donations.iter().map(|donor| ExportedDonation {
-        booking_id: donor.order.to_string(),
-        name: donor.person.name.clone(),
-        email: donor.person.email.clone(),
-    });
+    let donations = donations.iter().map(|donor| render_donation(download, donor));
     let reservations = reservations.iter().map(|held| ExportedReservation {
         id: held.id.to_string(),
         name: held.name.clone(),
@@ -238,6 +241,17 @@ fn render_booking(app: &App, download: &Download, order: &Order) -> Result<Expor
         door_note: note.map(|(_id, note)| note.clone()),
     };
     Ok(ExportedBooking { buyer, booking })
+}
+
+fn render_donation(download: &Download, donor: &Donor) -> ExportedDonation {
+    let order = download.donation_orders.iter().find(|order| order.id == donor.order);
+    ExportedDonation {
+        booking_id: donor.order.to_string(),
+        name: donor.person.name.clone(),
+        email: donor.person.email.clone(),
+        amount: order.and_then(|order| Some(MoneyBody::new(donation_line(order)?.amount(), order.currency))),
+        donated_at: order.map(|order| format_timestamp(order.placed_at_ms)),
+    }
 }
 
 fn render_renewal(app: &App, package: &Package, renewal: &Renewal) -> RenewalBody {

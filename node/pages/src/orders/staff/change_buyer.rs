@@ -87,7 +87,7 @@ pub(crate) async fn show_buyer_form(
     organizer.render(&build_page(&organizer, &stored, &details, &form, None))
 }
 
-/// Shows the review step, or applies the change once it is confirmed.
+/// Shows the review step, returns from it to the form, or applies the change once it is confirmed.
 pub(crate) async fn submit_buyer_change(
     organizer: OrganizerContext,
     Id(id): Id<OrderId>,
@@ -98,6 +98,9 @@ pub(crate) async fn submit_buyer_change(
         return Ok(redirect_to(&organizer.order_path(id)));
     }
     let mut form = FormState::from_submission(&posted);
+    if form.fields.contains("edit") {
+        return organizer.render(&build_page(&organizer, &stored, &details, &form, None));
+    }
     let mut edit = BuyerEdit {
         name: Some(form.fields.get("name")),
         email: Some(form.fields.get("email")),
