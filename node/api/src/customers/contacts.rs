@@ -100,7 +100,7 @@ struct CustomerEmailConsent {
     /// Time at which the consent was given or withdrawn. Null without a choice, or if it was imported without a time.
     marketing_consent_at: Option<String>,
     /// The buyer who gave the consent, if that is another person with the same e-mail address.
-    given_by: Option<String>,
+    granted_by: Option<String>,
 }
 
 /// An e-mail address that receives nothing but its confirmation link.
@@ -133,7 +133,7 @@ impl From<EmailConsent> for CustomerEmailConsent {
             marketing_consent: consent.is_granted(),
             marketing_consent_at: consent.choice.and_then(MarketingChoice::known_at_ms).map(format_timestamp),
             email: consent.email,
-            given_by: consent.given_by,
+            granted_by: consent.granted_by,
         }
     }
 }

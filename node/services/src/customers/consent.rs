@@ -25,7 +25,7 @@ pub struct EmailConsent {
     /// The latest choice at the venues that the caller covers.
     pub choice: Option<MarketingChoice>,
     /// The buyer who gave the consent, if that was under another name than the customer's.
-    pub given_by: Option<String>,
+    pub granted_by: Option<String>,
 }
 
 impl EmailConsent {
@@ -51,7 +51,7 @@ pub async fn read_consents(context: &RequestContext, customer: &mut CustomerProf
     customer.gaps.merge(gaps);
     let is_other_name = |name: &String| !name.is_empty() && !is_same_text(name, &customer.name);
     let consents = mailboxes.into_iter().zip(details).map(|(mailbox, details)| EmailConsent {
-        given_by: details.consent_name(&mailbox).filter(is_other_name),
+        granted_by: details.consent_name(&mailbox).filter(is_other_name),
         choice: mailbox.marketing,
         email: mailbox.email,
     });

@@ -49,7 +49,7 @@ pub(super) async fn open_annex(seller: &OfficeClient) -> Value {
     let event = seller.post("events", json!({"title": "Endgame", "kind": "theatre"})).await;
     let performance = json!({
         "event_id": event["id"], "hall_id": hall["id"], "starts_at": "2099-06-10T19:30", "currency": "USD",
-        "prices": [{"category": "stalls", "amount": 2_000}],
+        "prices": [{"category": "stalls", "amount": 2_000}], "ticket_limit": 20,
     });
     seller.post("performances", performance).await
 }

@@ -82,8 +82,8 @@ async fn one_withdrawal_covers_all_email_addresses_of_a_merged_customer() {
     sale["name"] = json!("Ada");
     sale["email"] = json!("Work@example.com");
     sale["marketing_consent"] = json!(true);
-    let trades = till_path(show.performance.office(), "/trades");
-    let work = clerk.post(&trades, json!({"sale": sale, "tender": "cash"})).await["booking"].take();
+    let sales = till_path(show.performance.office(), "/trades");
+    let work = clerk.post(&sales, json!({"sale": sale, "tender": "cash"})).await["booking"].take();
     let listed = clerk.get(&format!("offices/{office}/performances")).await;
     assert_ne!(expect_str(&listed["items"][0]["seller_name"]), "");
     let id = expect_str(&home["id"]);

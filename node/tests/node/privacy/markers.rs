@@ -1,5 +1,5 @@
 //! Puts a unique text into each field about a person. Every kind of request must download them all, and then leave none
-//! in a table, page, export, new e-mail or file.
+//! in a table, page, export, new e-mail or file, apart from the invoice that the review names.
 
 use std::collections::BTreeSet;
 use std::path::Path;
@@ -16,7 +16,7 @@ use marquee_state::wallets::{self, Device, PassId, RegistrationKey};
 use redb::{Key, TableDefinition, TableHandle};
 use serde_json::{Value, json};
 
-use super::erasure::wait_until_erased;
+use super::erasure::{tables_with, wait_until_erased};
 use super::guest_links::{accept_ticket, ask_support, open_data_link};
 use crate::accounts::email_verification::confirm_email;
 use crate::back_office::organizer_browser;
@@ -50,6 +50,8 @@ const MARKERS: [&str; 13] = [
 ];
 /// A wallet's identifier and push token are credentials, so a download omits them.
 const DEVICE: &str = "markdevice";
+/// The recipient of an issued invoice, which the review names as staying.
+const INVOICED: &str = "markinvoice";
 
 #[derive(Clone, Copy, PartialEq)]
 enum Requester {
@@ -85,7 +87,8 @@ async fn download_and_erase(requester: Requester) {
     Box::pin(add_other_records(&show, &catcher, &order, dinner)).await;
     let folder = show.house.app.settings.storage.data_dir.clone();
     let all: Vec<&str> = MARKERS.into_iter().chain([DEVICE]).collect();
-    wait_for_files(&folder, &all, &all).await;
+    let stored = [all.as_slice(), &[INVOICED]].concat();
+    wait_for_files(&folder, &stored, &stored).await;
 
     let id = expect_str(&order["id"]);
     let mut staff = organizer_browser(&show.house);
@@ -95,6 +98,7 @@ async fn download_and_erase(requester: Requester) {
             let link = open_data_link(&mut guest, &catcher, EMAIL).await;
             assert_complete(&guest.get(&format!("{link}/export.json")).await.json(), &order);
             let review = guest.get(&link).await;
+            assert_shows(&review, 200, &["billing address on invoices that were already issued"]);
             assert_shows(
                 &guest.submit(&review, &link, &[]).await,
                 200,
@@ -116,7 +120,11 @@ async fn download_and_erase(requester: Requester) {
             assert_shows(
                 &review,
                 200,
-                &["Support conversations", "Tickets received from others", "Data that stays"],
+                &[
+                    "Support conversations",
+                    "Tickets received from others",
+                    "Issued invoices keep their recipient",
+                ],
             );
             let version = field_value(&review, "version");
             assert_shows(
@@ -128,6 +136,7 @@ async fn download_and_erase(requester: Requester) {
     }
 
     wait_until_erased(&show, &all).await;
+    assert_eq!(tables_with(&show, INVOICED), ["g1/ledger_offices"]);
     for path in ["/support", "/organizer/customers", "/organizer/orders.csv?per=ticket"] {
         let page = body_text(&staff.get(path).await).to_lowercase();
         assert!(all.iter().all(|marker| !page.contains(marker)), "{path}: {page}");
@@ -141,7 +150,7 @@ async fn download_and_erase(requester: Requester) {
     };
     with_timeout("the announcement", reaches_friend).await;
     assert!(announced().all(|email| email.to != [EMAIL] && !email.text.contains("markname")));
-    wait_for_files(&folder, &all, &[]).await;
+    wait_for_files(&folder, &stored, &[INVOICED]).await;
     show.close().await;
 }
 
@@ -162,6 +171,7 @@ async fn add_sales(
     show.post("/v1/bookings", &[("prefer", "wait=30")], &purchase).await;
     purchase["payment"] = json!({"method": "card_ok"});
     purchase["answers"] = json!({"diet": "markanswer"});
+    purchase["billing_address"] = json!(INVOICED);
     let order = show.post("/v1/bookings", &[("prefer", "wait=30")], &purchase).await.json();
     assert_eq!(order["status"], "booked", "{order}");
     let note = json!({"note": "markdoor", "is_blocked": false});
@@ -226,7 +236,8 @@ async fn add_other_records(show: &SalesFixture, catcher: &MailCatcher, order: &V
 #[track_caller]
 fn assert_complete(download: &Value, order: &Value) {
     let text = download.to_string();
-    let missing: Vec<&str> = MARKERS.into_iter().filter(|marker| !text.contains(marker)).collect();
+    let missing: Vec<&str> =
+        MARKERS.into_iter().chain([INVOICED]).filter(|marker| !text.contains(marker)).collect();
     assert_eq!(missing, [""; 0], "{text}");
     let lists = [
         "bookings",
