@@ -141,7 +141,8 @@ async fn download_and_erase(requester: Requester) {
         let page = body_text(&staff.get(path).await).to_lowercase();
         assert!(all.iter().all(|marker| !page.contains(marker)), "{path}: {page}");
     }
-    seller.post(&format!("performances/{dinner}/announcements"), json!({"text": "Doors open early"})).await;
+    let announcement = json!({"text": "Doors open early", "reply_to": "stage@example.com"});
+    seller.post(&format!("performances/{dinner}/announcements"), announcement).await;
     let announced = || catcher.messages().into_iter().filter(|email| email.text.contains("Doors open early"));
     let reaches_friend = async {
         while !announced().any(|email| email.to == [FRIEND]) {
