@@ -63,6 +63,7 @@ pub struct AccountExport {
     /// Orders with their tickets and payments.
     bookings: Vec<ExportedBooking>,
     #[serde(flatten)]
+    #[schema(inline)]
     records: RecordsBody,
     /// Ids of bookings that could not be read, for example because their box office is offline. Unless this
     /// list is empty, the export is incomplete; repeat it later.

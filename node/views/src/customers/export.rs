@@ -37,6 +37,7 @@ pub struct ExportBody {
     /// The numbers of the customer's bookings that another person has paid.
     paid_by_others: Vec<String>,
     #[serde(flatten)]
+    #[schema(inline)]
     records: RecordsBody,
     /// Whether the caller is limited to some venues, so that the others' records are missing.
     limited_to_venues: bool,
@@ -47,6 +48,7 @@ pub struct ExportBody {
 #[schema(as = CustomerExportBooking)]
 struct CustomerBooking {
     #[serde(flatten)]
+    #[schema(inline)]
     buyer: ExportedBuyer,
     booking: OrderBody,
 }

@@ -60,6 +60,7 @@ pub(crate) struct RecordsBody {
 #[schema(as = OwnBooking)]
 pub(crate) struct ExportedBooking {
     #[serde(flatten)]
+    #[schema(inline)]
     pub(crate) buyer: ExportedBuyer,
     #[serde(flatten)]
     pub(crate) booking: OrderBody,
@@ -84,6 +85,7 @@ struct ExportedOffer {
     /// The name that the sender entered; may be empty.
     name: String,
     #[serde(flatten)]
+    #[schema(inline)]
     performance: ExportedPerformance,
 }
 
@@ -111,6 +113,7 @@ struct ExportedReservation {
     /// The name under which it is picked up.
     name: String,
     #[serde(flatten)]
+    #[schema(inline)]
     performance: ExportedPerformance,
 }
 
@@ -118,6 +121,7 @@ struct ExportedReservation {
 #[derive(Serialize, ToSchema)]
 struct ExportedWaitlistEntry {
     #[serde(flatten)]
+    #[schema(inline)]
     performance: ExportedPerformance,
     /// The size of the party, or null if the list only notifies.
     quantity: Option<u8>,
