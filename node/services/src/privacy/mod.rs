@@ -3,8 +3,8 @@
 //! A request first finds the person's [`PersonalData`](inventory::PersonalData). The download and the erasure both walk
 //! that list.
 
-pub mod erased_people;
 pub mod download;
+pub mod erased_people;
 pub mod erasure;
 pub mod inventory;
 pub mod mailbox_link;
