@@ -9,7 +9,6 @@
 
 mod chart;
 pub mod documents;
-pub mod donors;
 mod figures;
 mod items;
 pub(crate) mod periods;

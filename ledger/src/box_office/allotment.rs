@@ -28,7 +28,6 @@ use super::till::{COUNTER_GATEWAY, INVOICE_METHOD, Sale, Till};
 use crate::catalog::layout::{SeatIndex, SeatKind};
 use crate::catalog::terms::{RefundPolicy, Terms};
 use crate::command::{PaymentChoice, PricedSeat, Secret};
-use crate::customers::marketing::MarketingChoice;
 use crate::ids::{AllotmentId, HallId, HoldId, OfficeId, OrderId, PerformanceId};
 use crate::money::currency::PostingAccount;
 use crate::money::quote::quote;
@@ -304,10 +303,6 @@ pub struct CounterSale {
     #[stored(since = 12)]
     #[serde(default)]
     pub payments: Vec<TillPayment>,
-    /// See [`Sale::has_marketing_consent`](super::till::Sale::has_marketing_consent).
-    #[stored(since = 23)]
-    #[serde(default)]
-    pub has_marketing_consent: bool,
 }
 
 impl CounterSale {
@@ -345,7 +340,6 @@ impl CounterSale {
             };
             Posting { at_ms, lines: Vec::new(), remark: Some(remark) }
         });
-        let has_consent = self.has_marketing_consent && !self.buyer.email.is_empty();
         let mut order = Order {
             id: self.order,
             performance,
@@ -361,7 +355,7 @@ impl CounterSale {
                 return_url: String::new(),
                 seller: self.seller.clone(),
                 connected: None,
-                marketing: has_consent.then_some(MarketingChoice::granted_at(at_ms)),
+                marketing: None,
                 checkout: None,
             },
             payment,

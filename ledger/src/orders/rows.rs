@@ -7,7 +7,6 @@ use marquee_schema::Stored;
 use serde::Deserialize;
 
 use crate::accounting::documents::{InvoiceRequest, WaitingInvoice};
-use crate::accounting::donors::Donor;
 use crate::box_office::till_tax::{RefundTax, TaxShares};
 use crate::customers::Customer;
 use crate::customers::contact::ContactDetails;
@@ -72,13 +71,6 @@ pub struct OrderRows {
     #[stored(since = 22)]
     #[serde(default)]
     pub(crate) customer: Option<Box<Customer>>,
-    /// Apart from `supplement`, like `contact`.
-    #[stored(since = 23)]
-    #[serde(default)]
-    pub(crate) payer_contact: ContactDetails,
-    #[stored(since = 23)]
-    #[serde(default)]
-    pub(crate) donor: Option<Donor>,
 }
 
 impl Reader<'_> {
@@ -98,9 +90,7 @@ impl Reader<'_> {
             cards: cards.filter(|card| card.order == Some(id)).collect(),
             answer_changes,
             customer: self.customer_to_adopt(id)?,
-            donor: self.donor(id)?,
             contact: supplement.contact.clone(),
-            payer_contact: supplement.payer_contact.clone(),
             attendees: supplement.attendees.clone(),
             supplement: supplement.for_adoption(),
             campaign: self.order_campaign(id)?.map(Campaign::without_details),

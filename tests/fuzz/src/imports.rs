@@ -50,14 +50,7 @@ pub(crate) fn run(input: &[u8]) -> bool {
     if *tag == ORDER_FILE_TAG {
         return order_files::run(bytes);
     }
-    let Ok(input) = ImportInput::from_bytes(
-        "input",
-        bytes,
-        Some(format),
-        marquee_formats::import::EncodingHints::default(),
-    ) else {
-        return false;
-    };
+    let Ok(input) = ImportInput::from_bytes("input", bytes, Some(format), None) else { return false };
     _ = ImportFormat::detect(&input.sources[0]);
 
     let replica = &CATALOG.replica;

@@ -242,7 +242,6 @@ impl ScriptRunner {
                 donation: words.value_after("donation").unwrap_or(0),
             }
             .boxed(),
-            has_marketing_consent: false,
         }
     }
 

@@ -8,7 +8,6 @@ mod attendees;
 mod discarded;
 mod discounts;
 mod donations;
-mod donors;
 mod free_orders;
 mod imported;
 mod merge;

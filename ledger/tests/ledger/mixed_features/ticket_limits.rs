@@ -208,8 +208,7 @@ impl Market {
         let (person, alias) = self.pick_person();
         let is_known = self.rng.bool();
         let buyer = if is_known { alias } else { self.stranger() };
-        let change =
-            BuyerChange { order, buyer, secret: SECRET, reason: String::new(), by: None, kind: None };
+        let change = BuyerChange { order, buyer, secret: SECRET, reason: String::new(), by: None };
         self.apply(Command::CorrectBuyer(change))?;
         self.buyers.get_mut(&order)?.extend(is_known.then_some(person));
         Some(())

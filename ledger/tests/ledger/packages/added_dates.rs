@@ -90,8 +90,7 @@ fn a_reservation_does_not_outlast_its_subscribers_name() {
     shop.take_added_date(first, false).unwrap();
     assert_eq!(shop.seat_letters(ADDED), "hh...");
     let buyer = fixture::guest_buyer("bob");
-    let change =
-        BuyerChange { order: first, buyer, secret: Secret(8), reason: String::new(), by: None, kind: None };
+    let change = BuyerChange { order: first, buyer, secret: Secret(8), reason: String::new(), by: None };
     shop.apply(Command::ChangeBuyer(change)).unwrap();
     assert_eq!(shop.seat_letters(ADDED), "kk...");
 }

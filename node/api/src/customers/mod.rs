@@ -5,4 +5,3 @@ pub(crate) mod consent;
 pub(crate) mod contacts;
 pub mod export;
 pub mod list;
-mod people;

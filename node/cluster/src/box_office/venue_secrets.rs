@@ -37,11 +37,11 @@ const RETRY_DELAY: Duration = Duration::from_secs(3);
 
 type SecretsByVenue = BTreeMap<u32, [u8; 32]>;
 
-/// A node's access to the venues' secrets.
+/// A node's access to the venues' secrets. A standalone node has none.
 #[derive(Default)]
 pub(crate) struct VenueSecrets {
     /// The cluster's request secret, on a full node.
-    pub(super) cluster_secret: OnceLock<SecretKey>,
+    cluster_secret: OnceLock<SecretKey>,
     received: OnceLock<Arc<ReceivedSecrets>>,
     first_used: RwLock<BTreeMap<u32, Instant>>,
 }

@@ -6,9 +6,7 @@ use marquee_config::SalesDefaults;
 
 use super::builder::ImportContext;
 use super::source::{self, FILE_BYTES_MAX, ZIP_SIGNATURE};
-use super::{
-    CheckedImport, Diagnostic, Encoding, EncodingHints, SourceError, SourceFile, UPLOAD_BYTES_MAX, check,
-};
+use super::{CheckedImport, Diagnostic, Encoding, SourceError, SourceFile, UPLOAD_BYTES_MAX, check};
 use crate::file_format::{ImportFormat, ImportParams, parse_files};
 use crate::{calendar, workbook};
 
@@ -34,7 +32,7 @@ impl ImportInput {
         name: &str,
         bytes: &[u8],
         format: Option<ImportFormat>,
-        encoding: EncodingHints<'_>,
+        encoding: Option<Encoding>,
     ) -> Result<Self, SourceError> {
         Self::decode(name, bytes, format, encoding, FILE_BYTES_MAX as usize)
     }
@@ -47,7 +45,7 @@ impl ImportInput {
         name: &str,
         bytes: &[u8],
         format: Option<ImportFormat>,
-        encoding: EncodingHints<'_>,
+        encoding: Option<Encoding>,
     ) -> Result<Self, SourceError> {
         Self::decode(name, bytes, format, encoding, UPLOAD_BYTES_MAX)
     }
@@ -56,7 +54,7 @@ impl ImportInput {
         name: &str,
         bytes: &[u8],
         format: Option<ImportFormat>,
-        encoding: EncodingHints<'_>,
+        encoding: Option<Encoding>,
         sheet_bytes_max: usize,
     ) -> Result<Self, SourceError> {
         let path = Path::new(name);
@@ -92,7 +90,7 @@ impl ImportInput {
     pub fn from_path(
         path: &Path,
         format: Option<ImportFormat>,
-        encoding: EncodingHints<'_>,
+        encoding: Option<Encoding>,
     ) -> Result<Self, SourceError> {
         if path.is_dir() {
             return Ok(Self::from_sources(SourceFile::read_with_encoding(path, encoding)?, format));
@@ -154,7 +152,7 @@ mod tests {
     fn only_a_calendar_may_fold_a_line_within_a_character() {
         let decode = |start: &str| {
             let bytes = [start.as_bytes(), b"\r\na\xe2\r\n \x80\x94b"].concat();
-            ImportInput::from_bytes("file", &bytes, None, EncodingHints::default()).unwrap()
+            ImportInput::from_bytes("file", &bytes, None, None).unwrap()
         };
         let calendar = decode("\u{feff}BEGIN:VCALENDAR");
         assert_eq!(calendar.sources[0].text, "BEGIN:VCALENDAR\na—\n b");

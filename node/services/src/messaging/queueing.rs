@@ -218,7 +218,7 @@ impl ShardProgress {
     }
 }
 
-pub(crate) async fn with_timeout(
+async fn with_timeout(
     answer_max: Duration,
     asked: impl Future<Output = Result<(), Failure>>,
 ) -> Result<(), Failure> {

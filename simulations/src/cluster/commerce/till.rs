@@ -164,7 +164,6 @@ impl Shopper {
             secret,
             seller: String::new(),
             options: None,
-            has_marketing_consent: false,
         };
         Box::new(TillTransaction { sale: Some(sale), back: None, tender, expected: None })
     }

@@ -574,7 +574,6 @@ pub(super) fn sale(seats: &[SeatIndex]) -> Sale {
         secret: secret_for("till"),
         seller: String::new(),
         options: None,
-        has_marketing_consent: false,
     }
 }
 

@@ -1,7 +1,6 @@
 //! Wallet passes: who can get one, and how it changes after a reschedule, cancellation or transfer.
 
 mod branding;
-mod ending;
 pub(crate) mod providers;
 mod series;
 
