@@ -38,6 +38,7 @@ use crate::money::{PaymentReversal, Purchase, RefundsPayment, TillSettlement};
 use crate::operations::migration::{MergeStep, MigrationState, MigrationStep, MoveDecision, OrderImport};
 use crate::operations::sandbox::RemovalStep;
 use crate::orders::answers::AnswerCorrection;
+use crate::orders::buyer_change::BuyerChangeKind;
 use crate::orders::order::{Buyer, GatewayRefundState, OrderStatus, RefundId};
 use crate::orders::rows::OrderRows;
 use crate::packages::{PackageCommand, SeatMoveRequest};
@@ -1011,6 +1012,10 @@ pub struct BuyerChange {
     pub reason: String,
     /// The account that made the change, if not the buyer.
     pub by: Option<AccountId>,
+    /// `None` below feature level 23, where the [effects](Self::effects) depend on the fields that change.
+    #[stored(since = 23)]
+    #[serde(default)]
+    pub kind: Option<BuyerChangeKind>,
 }
 
 /// The gateway and payment method for an order.

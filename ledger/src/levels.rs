@@ -183,6 +183,9 @@ pub const CONTACT_DETAILS: Level = Level(21);
 /// From this feature level on, those details are stored once, with a [customer](crate::customers).
 pub const CUSTOMERS: Level = Level(22);
 
+/// Every leader answers the queries with which the customer list lists people.
+pub const LISTED_PEOPLE: Level = Level(23);
+
 /// From this feature level on, a payment link can cover a till's basket, and each attempt to pay a link has its own
 /// secret.
 pub(crate) const BASKET_LINKS: Level = Level(21);
@@ -234,3 +237,21 @@ pub const FREE_CANCELLATIONS: Level = Level(22);
 /// A venue can be assigned to a box office, and moves there and back as the box office opens and closes. A cutover drops the
 /// charges and refunds whose order did not arrive.
 pub const ASSIGNED_VENUES: Level = Level(22);
+
+/// From this feature level on, a command reads only a few of the customers who
+/// [share](crate::customers::MAX_SHARING) an e-mail address or a name.
+pub const BOUNDED_SHARING: Level = Level(23);
+
+/// From this feature level on, the person who pays another's renewal keeps their contact details, and the subscriber
+/// gets copies of the notices.
+pub const RENEWAL_PAYERS: Level = Level(23);
+
+/// From this feature level on, a change of buyer states its [kind](crate::orders::buyer_change::BuyerChangeKind).
+pub const HANDOVERS: Level = Level(23);
+
+/// From this feature level on, a customer's erasure can be checked against its review, and a reservation can be erased
+/// alone. Leaders also answer the queries that find a person's conversations, waitlist entries and wallet passes.
+pub const COMPLETE_ERASURES: Level = Level(23);
+
+/// From this feature level on, a merge keeps the details of both customers, and renames their records.
+pub const COMPLETE_MERGES: Level = Level(23);

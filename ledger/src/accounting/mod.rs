@@ -9,6 +9,7 @@
 
 mod chart;
 pub mod documents;
+pub mod donors;
 mod figures;
 mod items;
 pub(crate) mod periods;

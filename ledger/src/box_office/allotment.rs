@@ -28,6 +28,7 @@ use super::till::{COUNTER_GATEWAY, INVOICE_METHOD, Sale, Till};
 use crate::catalog::layout::{SeatIndex, SeatKind};
 use crate::catalog::terms::{RefundPolicy, Terms};
 use crate::command::{PaymentChoice, PricedSeat, Secret};
+use crate::customers::marketing::MarketingChoice;
 use crate::ids::{AllotmentId, HallId, HoldId, OfficeId, OrderId, PerformanceId};
 use crate::money::currency::PostingAccount;
 use crate::money::quote::quote;
@@ -303,6 +304,10 @@ pub struct CounterSale {
     #[stored(since = 12)]
     #[serde(default)]
     pub payments: Vec<TillPayment>,
+    /// See [`Sale::has_marketing_consent`](super::till::Sale::has_marketing_consent).
+    #[stored(since = 23)]
+    #[serde(default)]
+    pub has_marketing_consent: bool,
 }
 
 impl CounterSale {
@@ -340,6 +345,7 @@ impl CounterSale {
             };
             Posting { at_ms, lines: Vec::new(), remark: Some(remark) }
         });
+        let has_consent = self.has_marketing_consent && !self.buyer.email.is_empty();
         let mut order = Order {
             id: self.order,
             performance,
@@ -355,7 +361,7 @@ impl CounterSale {
                 return_url: String::new(),
                 seller: self.seller.clone(),
                 connected: None,
-                marketing: None,
+                marketing: has_consent.then_some(MarketingChoice::granted_at(at_ms)),
                 checkout: None,
             },
             payment,

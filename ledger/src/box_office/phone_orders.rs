@@ -9,9 +9,12 @@ use serde::Deserialize;
 use super::till::Reservation;
 use crate::catalog::terms::PerformanceStatus;
 use crate::command::Secret;
+use crate::customers::is_same_text;
+use crate::customers::marketing::MarketingChoice;
 use crate::holds::hold::Hold;
 use crate::ids::{HoldId, PerformanceId};
 use crate::levels;
+use crate::orders::order::Buyer;
 use crate::store::error::FatalError;
 use crate::store::read::Reader;
 
@@ -32,6 +35,10 @@ pub struct PaymentLink {
     #[stored(since = 21)]
     #[serde(default)]
     pub holds: Vec<HoldId>,
+    /// The time at which the customer agreed to marketing e-mail to `email`, in Unix milliseconds.
+    #[stored(since = 23)]
+    #[serde(default)]
+    pub consent_at_ms: Option<u64>,
 }
 
 /// Creates or replaces a reservation's payment link.
@@ -48,6 +55,10 @@ pub struct PaymentLinkRequest {
     pub minutes: u32,
     /// Becomes the hold's secret if the e-mail address is new, which revokes a link that went to the wrong person.
     pub secret: Secret,
+    /// Whether the customer agreed to marketing e-mail. A link that is resent to the same e-mail address keeps its consent.
+    #[stored(since = 23)]
+    #[serde(default)]
+    pub has_marketing_consent: bool,
 }
 
 /// A reservation that has a payment link.
@@ -66,6 +77,15 @@ pub struct PhoneOrder {
     pub basket: Vec<Hold>,
 }
 
+impl PaymentLink {
+    /// Returns the consent that the customer gave on the phone, unless the order has another e-mail address. It keeps the
+    /// time of the call, so that a withdrawal before the payment overrides it.
+    pub(crate) fn consent_of(&self, buyer: &Buyer) -> Option<MarketingChoice> {
+        let is_recipient = !self.email.is_empty() && is_same_text(&self.email, &buyer.email);
+        self.consent_at_ms.filter(|_at_ms| is_recipient).map(MarketingChoice::granted_at)
+    }
+}
+
 impl PaymentLinkRequest {
     /// Creates a request from its required fields.
     #[must_use]
@@ -76,7 +96,7 @@ impl PaymentLinkRequest {
         minutes: u32,
         secret: Secret,
     ) -> Self {
-        Self { reservation, email, clerk, minutes, secret }
+        Self { reservation, email, clerk, minutes, secret, has_marketing_consent: false }
     }
 }
 

@@ -465,6 +465,10 @@ pub struct Sale {
     #[stored(since = 12)]
     #[serde(default)]
     pub options: Option<Box<HoldOptions>>,
+    /// Whether the buyer agreed to marketing e-mail. It is ignored if the order gets no e-mail address.
+    #[stored(since = 23)]
+    #[serde(default)]
+    pub has_marketing_consent: bool,
 }
 
 /// The seats requested in a sale.

@@ -101,6 +101,10 @@ pub struct BasketSale {
     #[stored(since = 22)]
     #[serde(default)]
     pub customer: Option<CustomerId>,
+    /// See [`Sale::has_marketing_consent`]. Each order of the basket stores it.
+    #[stored(since = 23)]
+    #[serde(default)]
+    pub has_marketing_consent: bool,
 }
 
 /// One item of a [`BasketSale`].

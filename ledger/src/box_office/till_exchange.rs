@@ -211,6 +211,7 @@ impl PricedExchange {
                     sold_by: None,
                     pricing: sale.pricing.clone(),
                     payments: payments.clone(),
+                    has_marketing_consent: false,
                 };
                 let mut new = draft.to_order(performance, terms);
                 new.purchase_part().replaces = Some(replacement.clone());

@@ -73,12 +73,14 @@ pub enum CustomerAction {
     /// Adds an e-mail address by which the customer is recognized, for a merge across venues. No record changes.
     #[stored(since = 22)]
     AddEmail(String),
-    /// Takes over the records and e-mail addresses of another customer. No buyer changes, and nothing is sent.
+    /// Takes over the records and e-mail addresses of another customer. From feature level 23, buyers and
+    /// attendees with the rejected name get the chosen one. Nothing is sent.
     #[stored(since = 22, fields = 2)]
     Merge {
         /// The customer that ends.
         other: CustomerId,
-        /// The fields in which its values win. They also fill the empty fields.
+        /// The fields in which its values win. They also fill the empty fields. To keep both values, correct the
+        /// customer first.
         takes: Vec<CustomerField>,
     },
     /// Moves a record to this customer, with the same person's records of its purchase and subscription.
@@ -92,7 +94,19 @@ pub enum CustomerAction {
         merged: Vec<CustomerId>,
         /// See [`Erasure::invoices_before_ms`](crate::privacy::erasure::Erasure::invoices_before_ms).
         invoices_before_ms: u64,
+        /// The records that staff have reviewed. The command is rejected if the customer has any other record, or an id
+        /// that the command does not list. `None` checks neither.
+        #[stored(since = 23)]
+        #[serde(default)]
+        reviewed: Option<Vec<CustomerRecord>>,
     },
+    /// Gives the customer's name to the buyers and attendees of their records that have this one, which a merge at
+    /// another venue has rejected.
+    #[stored(since = 23)]
+    ReplaceName(String),
+    /// Deletes the reservation that the command names, if it is still open. Its customer keeps their other records.
+    #[stored(since = 23)]
+    EraseReservation,
 }
 
 /// A field that staff choose in a merge.
@@ -196,6 +210,10 @@ pub enum CustomerRefusal {
     #[error("no e-mail address is waiting for this confirmation")]
     #[stored(since = 22)]
     NoPendingEmail,
+    /// The customer was merged, or has gained a record, since the erasure was reviewed.
+    #[error("the customer's records have changed; review the erasure again")]
+    #[stored(since = 23)]
+    ChangedSinceReview,
 }
 
 impl CustomerCommand {
@@ -208,8 +226,18 @@ impl CustomerCommand {
     /// Creates the command that erases a customer.
     #[must_use]
     pub fn erasure(customer: &Customer, invoices_before_ms: u64) -> Self {
-        let action = CustomerAction::Erase { merged: customer.merged.clone(), invoices_before_ms };
+        let merged = customer.merged.clone();
+        let action = CustomerAction::Erase { merged, invoices_before_ms, reviewed: None };
         Self::new(customer.seller, CustomerRef::Id(customer.id), action)
+    }
+
+    /// Replaces the records that an erasure is checked against. Other commands stay unchanged.
+    #[must_use]
+    pub fn with_review(mut self, records: Option<Vec<CustomerRecord>>) -> Self {
+        if let CustomerAction::Erase { reviewed, .. } = &mut self.action {
+            *reviewed = records;
+        }
+        self
     }
 
     /// Returns the venue's number.

@@ -3,7 +3,7 @@
 use std::ops::RangeInclusive;
 
 use super::Customer;
-use super::rows::{CustomerLink, CustomerOfEmail, FormerCustomer, ReservationCustomer};
+use super::rows::{CustomerLink, CustomerOfEmail, FormerCustomer, ID_BIT_COUNT, ReservationCustomer};
 use crate::box_office::phone_orders::PaymentLink;
 use crate::box_office::till::Reservation;
 use crate::customers::contact::{ContactDetails, ContactInput};
@@ -49,12 +49,22 @@ pub(crate) trait CustomerRows {
         items: RangeInclusive<u128>,
     ) -> Result<Vec<u128>, FatalError>;
 
+    /// Returns a range of the index of e-mail addresses, or `None` if it has more than
+    /// [`MAX_SHARING`](super::MAX_SHARING) distinct keys apart from their last `suffix_bits`.
+    fn sharing_items(
+        &self,
+        scope: u128,
+        items: RangeInclusive<u128>,
+        suffix_bits: u32,
+    ) -> Result<Option<Vec<u128>>, FatalError>;
+
     fn stored_order(&self, id: OrderId) -> Result<Option<Order>, FatalError>;
 
     fn event_of(&self, performance: PerformanceId) -> Result<Option<EventId>, FatalError>;
 
     /// The only rule of identity. A stored id decides. Otherwise the seller's customer with the e-mail address and name
-    /// wins, and then the oldest with the e-mail address, unless the record has details of its own.
+    /// wins, and then the oldest with the e-mail address, unless the record has details of its own or too many names share
+    /// the e-mail address.
     fn identify(&self, person: &RecordPerson, rule: Match) -> Result<Option<Customer>, FatalError> {
         if let Some(id) = person.customer {
             return self.find_customer(id);
@@ -78,10 +88,8 @@ pub(crate) trait CustomerRows {
         if email.is_empty() {
             return Ok(None);
         }
-        Ok(self
-            .customers_at(venue, email, name)?
-            .into_iter()
-            .find(|customer| Some(customer.seller) == seller))
+        let customers = self.customers_at(venue, email, name)?.unwrap_or_default();
+        Ok(customers.into_iter().find(|customer| Some(customer.seller) == seller))
     }
 
     /// Returns a customer, or the one that it was merged into.
@@ -96,19 +104,43 @@ pub(crate) trait CustomerRows {
     /// Returns whether this history has erased a customer of another history, under any of its ids.
     fn has_erased(&self, customer: &Customer) -> Result<bool, FatalError> {
         for id in customer.merged.iter().chain([&customer.id]) {
-            let former = self.office_row::<FormerCustomer>(customer.id.scope(), id.0)?;
-            if former.is_some_and(|former| former.survivor.is_none()) {
+            if self.has_erased_id(customer.id.scope(), *id)? {
                 return Ok(true);
             }
         }
         Ok(false)
     }
 
-    /// Returns the customers of all sellers who have an e-mail address, or likewise none, oldest first.
-    fn customers_at(&self, venue: u32, email: &str, name: Option<&str>) -> Result<Vec<Customer>, FatalError> {
+    fn has_erased_id(&self, scope: u128, id: CustomerId) -> Result<bool, FatalError> {
+        Ok(self.office_row::<FormerCustomer>(scope, id.0)?.is_some_and(|former| former.survivor.is_none()))
+    }
+
+    /// Returns the customers of all sellers who have an e-mail address, or likewise none, oldest first. Returns `None` if
+    /// more than [`MAX_SHARING`](super::MAX_SHARING) people match, which cannot happen with both an e-mail address and a
+    /// name.
+    fn customers_at(
+        &self,
+        venue: u32,
+        email: &str,
+        name: Option<&str>,
+    ) -> Result<Option<Vec<Customer>>, FatalError> {
+        // An e-mail address and a name are one person, however many sellers know them.
+        let suffix_bits = if email.is_empty() { 0 } else { ID_BIT_COUNT };
         let scope = OfficeId::for_venue(venue).0;
+        let items = self.sharing_items(scope, CustomerOfEmail::items_for(email, name), suffix_bits)?;
+        items.map(|items| self.customers_in(scope, items, email, name)).transpose()
+    }
+
+    /// Decodes the customers of some index entries, oldest first, and skips those whose hashes only collide.
+    fn customers_in(
+        &self,
+        scope: u128,
+        items: Vec<u128>,
+        email: &str,
+        name: Option<&str>,
+    ) -> Result<Vec<Customer>, FatalError> {
         let mut found = Vec::new();
-        for item in self.office_items::<CustomerOfEmail>(scope, CustomerOfEmail::items_for(email, name))? {
+        for item in items {
             if let Some(CustomerOfEmail(id)) = self.office_row(scope, item)?
                 && let Some(customer) = self.office_row::<Customer>(scope, id.0)?
                 && (customer.has_email(email) || (email.is_empty() && customer.email.is_empty()))
@@ -122,13 +154,14 @@ pub(crate) trait CustomerRows {
     }
 
     /// Returns whether the subscriber has a renewal for these seats whose id derives from an earlier name or e-mail address.
+    /// Among too many namesakes it returns `false`, and the import then finds the seats taken.
     fn is_imported_under_other_id(
         &self,
         package: PackageId,
         subscriber: &Subscriber,
     ) -> Result<bool, FatalError> {
         let Buyer { email, name, .. } = &subscriber.buyer;
-        for customer in self.customers_at(package.partition(), email, Some(name))? {
+        for customer in self.customers_at(package.partition(), email, Some(name))?.unwrap_or_default() {
             for record in self.links_of(customer.id)? {
                 if let CustomerRecord::Renewal(of, id) = record
                     && of == package

@@ -37,7 +37,11 @@ impl MarketingChoice {
     /// Returns the choice to send with a new order.
     #[must_use]
     pub fn at_checkout(is_ticked: bool) -> Option<Self> {
-        is_ticked.then_some(Self { is_granted: true, at_ms: 0 })
+        is_ticked.then_some(Self::granted_at(0))
+    }
+
+    pub(crate) const fn granted_at(at_ms: u64) -> Self {
+        Self { is_granted: true, at_ms }
     }
 
     /// Returns the time of the choice, or `None` if it was imported without one.

@@ -18,6 +18,7 @@ pub mod contact;
 pub mod contact_records;
 pub(crate) mod identity;
 pub mod marketing;
+mod payers;
 mod queries;
 pub(crate) mod rows;
 pub(crate) mod rules;
@@ -41,6 +42,9 @@ use crate::orders::order::Buyer;
 pub const MAX_LISTED_RECORDS: usize = 100;
 /// Maximum number of customers that can be merged into one, and of a customer's other e-mail addresses.
 pub const MAX_MERGED: usize = 100;
+/// An e-mail address under more names than this is a placeholder or an agency's, and no longer suggests that its users
+/// belong together. It also bounds the namesakes without an e-mail address that an import compares.
+pub const MAX_SHARING: usize = 10;
 /// The number of codes that can be tried for a pending e-mail address.
 pub(crate) const EMAIL_CODE_ATTEMPTS: u8 = 5;
 /// How long a pending e-mail address can be confirmed, in milliseconds: one week.

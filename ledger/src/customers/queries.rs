@@ -3,8 +3,8 @@
 use std::ops::RangeInclusive;
 
 use super::identity::{CustomerRows, Match, is_same_text};
-use super::rows::{CustomerLink, FormerCustomer};
-use super::{Customer, CustomerChange, RecordPerson};
+use super::rows::{CustomerLink, CustomerOfEmail, FormerCustomer};
+use super::{Customer, CustomerChange, MAX_SHARING, RecordPerson};
 use crate::box_office::till::Reservation;
 use crate::customers::contact_records::CustomerRecord;
 use crate::ids::{CustomerId, EventId, HoldId, OfficeId, OrderId, OrganizationId, PackageId, PerformanceId};
@@ -42,9 +42,11 @@ impl Reader<'_> {
         self.person_in(record)
     }
 
-    /// Returns whether an order has a [copy](RecordPerson::copy) of details, without decoding the order.
+    /// Returns whether an order has a [copy](RecordPerson::copy) of details or its [payer's](Self::payer_details), without
+    /// decoding the order.
     pub fn has_copy_of_details(&self, order: OrderId) -> Result<bool, FatalError> {
-        Ok(self.stored_supplement(order)?.contact.last_entered_ms().is_some())
+        let supplement = self.stored_supplement(order)?;
+        Ok(supplement.contact.last_entered_ms().or(supplement.payer_contact.last_entered_ms()).is_some())
     }
 
     /// Returns one record that stores the customer's id. Every customer has one.
@@ -56,8 +58,9 @@ impl Reader<'_> {
     }
 
     /// Returns the customer that a record belongs to: the one whose id it stores, or else the seller's customer with its
-    /// e-mail address. If several share that, an equal name wins, and then the oldest. A record with a
-    /// [copy](RecordPerson::copy) of details never belongs to a customer of another name.
+    /// e-mail address. If several share that, an equal name wins, and then the oldest. A record never belongs to
+    /// a customer of another name if it has a [copy](RecordPerson::copy) of details, or if the customers with its e-mail
+    /// address have more than [`MAX_SHARING`] names.
     ///
     /// Anybody can order under another person's e-mail address, so only staff may see the result.
     pub fn customer_of(&self, person: &RecordPerson) -> Result<Option<Customer>, FatalError> {
@@ -90,8 +93,25 @@ impl Reader<'_> {
     }
 
     /// Returns the customers of all sellers at a venue who have this as any of their e-mail addresses, oldest first.
+    /// Returns `None` if they have more than [`MAX_SHARING`] names.
+    pub fn customers_sharing(&self, venue: u32, email: &str) -> Result<Option<Vec<Customer>>, FatalError> {
+        if email.trim().is_empty() { Ok(Some(Vec::new())) } else { self.customers_at(venue, email, None) }
+    }
+
+    /// Returns the customers of all sellers at a venue who have this e-mail address and name, oldest first.
+    pub fn customers_named(&self, venue: u32, email: &str, name: &str) -> Result<Vec<Customer>, FatalError> {
+        Ok(self.customers_at(venue, email, Some(name))?.unwrap_or_default())
+    }
+
+    /// Like [`customers_sharing`](Self::customers_sharing), but without a limit. Use it only if every customer is part of
+    /// the result, as in the erasure of an e-mail address.
     pub fn customers_with_email(&self, venue: u32, email: &str) -> Result<Vec<Customer>, FatalError> {
-        if email.trim().is_empty() { Ok(Vec::new()) } else { self.customers_at(venue, email, None) }
+        if email.trim().is_empty() {
+            return Ok(Vec::new());
+        }
+        let scope = OfficeId::for_venue(venue).0;
+        let items = self.office_items::<CustomerOfEmail>(scope, CustomerOfEmail::items_for(email, None))?;
+        self.customers_in(scope, items, email, None)
     }
 
     /// Returns the customers whose details an account may export. Each has the account's name, and is its seller's only
@@ -102,7 +122,7 @@ impl Reader<'_> {
         email: &str,
         name: &str,
     ) -> Result<Vec<Customer>, FatalError> {
-        let mut found = sole_users_of(email, self.customers_with_email(venue, email)?);
+        let mut found = sole_users_of(email, self.customers_sharing(venue, email)?.unwrap_or_default());
         found.retain(|customer| customer.has_name(name));
         Ok(found)
     }
@@ -204,6 +224,16 @@ impl CustomerRows for Reader<'_> {
         items: RangeInclusive<u128>,
     ) -> Result<Vec<u128>, FatalError> {
         self.with_office_table(|rows| rows.items_between::<T>(scope, *items.start(), *items.end()))
+    }
+
+    fn sharing_items(
+        &self,
+        scope: u128,
+        items: RangeInclusive<u128>,
+        suffix_bits: u32,
+    ) -> Result<Option<Vec<u128>>, FatalError> {
+        let Some(rows) = self.open_office_table()? else { return Ok(Some(Vec::new())) };
+        rows.items_up_to::<CustomerOfEmail>(scope, items, suffix_bits, MAX_SHARING)
     }
 
     fn stored_order(&self, id: OrderId) -> Result<Option<Order>, FatalError> {

@@ -12,12 +12,13 @@ use serde::Deserialize;
 use super::Customer;
 use super::identity::fold_text;
 use crate::customers::contact_records::CustomerRecord;
-use crate::ids::{CustomerId, OfficeId};
+use crate::ids::{CustomerId, ImportId, OfficeId};
 use crate::packages::derive_bits;
 use crate::store::record;
 
-/// The bits of a [`CustomerOfEmail`]'s item that depend on the customer's id.
-const ID_BITS: u128 = (1 << 40) - 1;
+/// The number of low bits in a [`CustomerOfEmail`]'s item that depend on the customer's id.
+pub(super) const ID_BIT_COUNT: u32 = 40;
+const ID_BITS: u128 = (1 << ID_BIT_COUNT) - 1;
 /// Those that depend on the id or the name. The rest depend on the e-mail address.
 const NAME_AND_ID_BITS: u128 = (1 << 72) - 1;
 /// The bits of a [`CustomerLink`]'s item that depend on the record. The rest depend on the customer.
@@ -35,6 +36,11 @@ pub(crate) struct CustomerLink {
 #[derive(Stored, Deserialize)]
 #[stored(since = 22)]
 pub(crate) struct CustomerOfEmail(pub(crate) CustomerId);
+
+/// Index entry for a customer whom an import created without an e-mail address. It finds them among many namesakes.
+#[derive(Stored, Deserialize)]
+#[stored(since = 23)]
+pub(crate) struct ImportedNamesake(pub(crate) CustomerId);
 
 /// The customer of a reservation.
 #[derive(Stored, Deserialize)]
@@ -78,6 +84,18 @@ impl CustomerOfEmail {
         let any_name = prefixed(hash(fold_text(email).as_bytes()), NAME_AND_ID_BITS);
         let Some(name) = name else { return any_name };
         prefixed(any_name.start() | (hash(fold_text(name).as_bytes()) & NAME_AND_ID_BITS), ID_BITS)
+    }
+}
+
+impl ImportedNamesake {
+    pub(crate) fn item_of(customer: &Customer) -> Option<u128> {
+        let [phone, address, _note] = customer.contact.texts();
+        let import = customer.import.filter(|_import| customer.email.is_empty())?;
+        Some(Self::item_for(import, &customer.name, phone, address))
+    }
+
+    pub(crate) fn item_for(import: ImportId, name: &str, phone: &str, address: &str) -> u128 {
+        hash(format!("{}\n{}\n{phone}\n{address}", import.0, fold_text(name)).as_bytes())
     }
 }
 

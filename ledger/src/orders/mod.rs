@@ -2,6 +2,7 @@
 
 pub mod answers;
 pub(crate) mod booking_number;
+pub mod buyer_change;
 pub mod buyer_correction;
 pub mod eligibility;
 pub mod history;

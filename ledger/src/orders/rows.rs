@@ -7,6 +7,7 @@ use marquee_schema::Stored;
 use serde::Deserialize;
 
 use crate::accounting::documents::{InvoiceRequest, WaitingInvoice};
+use crate::accounting::donors::Donor;
 use crate::box_office::till_tax::{RefundTax, TaxShares};
 use crate::customers::Customer;
 use crate::customers::contact::ContactDetails;
@@ -71,6 +72,13 @@ pub struct OrderRows {
     #[stored(since = 22)]
     #[serde(default)]
     pub(crate) customer: Option<Box<Customer>>,
+    /// Apart from `supplement`, like `contact`.
+    #[stored(since = 23)]
+    #[serde(default)]
+    pub(crate) payer_contact: ContactDetails,
+    #[stored(since = 23)]
+    #[serde(default)]
+    pub(crate) donor: Option<Donor>,
 }
 
 impl Reader<'_> {
@@ -90,7 +98,9 @@ impl Reader<'_> {
             cards: cards.filter(|card| card.order == Some(id)).collect(),
             answer_changes,
             customer: self.customer_to_adopt(id)?,
+            donor: self.donor(id)?,
             contact: supplement.contact.clone(),
+            payer_contact: supplement.payer_contact.clone(),
             attendees: supplement.attendees.clone(),
             supplement: supplement.for_adoption(),
             campaign: self.order_campaign(id)?.map(Campaign::without_details),

@@ -56,6 +56,11 @@ pub struct OrderSupplement {
     #[stored(since = 22)]
     #[serde(default)]
     pub ended_consents: Vec<EndedConsent>,
+    /// The details of a buyer who has paid for the subscriber in `customer`, and has no customer of their own. A
+    /// checkout cannot set them.
+    #[stored(since = 23)]
+    #[serde(default)]
+    pub payer_contact: ContactDetails,
 }
 
 impl OrderSupplement {
@@ -67,6 +72,7 @@ impl OrderSupplement {
         cancellation: None,
         is_subscription_ended: false,
         contact: ContactDetails::EMPTY,
+        payer_contact: ContactDetails::EMPTY,
         moved_seats: None,
         attendees: Attendees::NONE,
         customer: None,
@@ -86,6 +92,7 @@ impl OrderSupplement {
             cancellation: _,
             is_subscription_ended: _,
             contact: _,
+            payer_contact: _,
             moved_seats: _,
             attendees: _,
             customer: _,
@@ -108,6 +115,7 @@ impl OrderSupplement {
             cancellation: _,
             is_subscription_ended: _,
             contact,
+            payer_contact,
             moved_seats: _,
             attendees: _,
             customer,
@@ -115,8 +123,10 @@ impl OrderSupplement {
         } = self;
         clear(card_message, true);
         clear(&mut contact.note.text, true);
+        clear(&mut payer_contact.note.text, true);
         if erases_buyer {
             *contact = ContactDetails::default();
+            *payer_contact = ContactDetails::default();
             *customer = None;
             ended_consents.iter_mut().for_each(|ended| ended.email.clear());
         }
@@ -134,12 +144,13 @@ impl OrderSupplement {
             cancellation: _,
             is_subscription_ended: _,
             contact,
+            payer_contact,
             moved_seats: _,
             attendees: _,
             customer,
             ended_consents: _,
         } = self;
-        Self { taken_by, package, contact, customer, ..Self::default() }
+        Self { taken_by, package, contact, payer_contact, customer, ..Self::default() }
     }
 
     /// Returns the fields that another history adopts. That history may have erased the buyer, so they must not
@@ -152,6 +163,7 @@ impl OrderSupplement {
             cancellation: _,
             is_subscription_ended,
             contact: _,
+            payer_contact: _,
             moved_seats,
             attendees: _,
             customer: _,

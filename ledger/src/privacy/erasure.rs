@@ -250,6 +250,12 @@ impl Order {
         }
     }
 
+    /// Returns whether the order ended without a payment. It still names its buyer.
+    #[must_use]
+    pub const fn is_unpaid_attempt(&self) -> bool {
+        matches!(self.status, OrderStatus::Declined | OrderStatus::Expired)
+    }
+
     /// Returns the scope that erases the current buyer.
     #[must_use]
     pub fn buyer_erasure_scope(&self) -> ErasureScope {

@@ -26,7 +26,10 @@ impl Command {
             }
             Self::Package(command) => matches!(command.action, PackageAction::Erase(_)).then(|| self.clone()),
             Self::Customer(command) => {
-                matches!(command.action, CustomerAction::Erase { .. }).then(|| self.clone())
+                let erases =
+                    matches!(command.action, CustomerAction::Erase { .. } | CustomerAction::EraseReservation);
+                // A restored customer can have records that the reviewed one had lost.
+                erases.then(|| Self::Customer(Box::new(command.clone().with_review(None))))
             }
             Self::NameTickets(change) => change.erasures().map(Box::new).map(Self::NameTickets),
             Self::DefineLayout { .. }

@@ -5,6 +5,8 @@
 //! A key has two big-endian parts: the id of a *scope*, with its ordinal byte replaced by the record kind,
 //! and an *item* number. The comments in the `kinds!` list below give the scope and item of each kind.
 
+use std::ops::RangeInclusive;
+
 use marquee_schema::Stored;
 use redb::ReadableTable;
 use serde::de::DeserializeOwned;
@@ -13,6 +15,7 @@ use serde::{Deserialize, Serialize};
 use crate::accounting::documents::{
     Document, DocumentDetails, InvoiceRequest, NumberSequence, OrderDocuments, WaitingInvoice,
 };
+use crate::accounting::donors::Donor;
 use crate::accounting::periods::{GuestNumberSequence, GuestPeriod, PeriodStarts};
 use crate::accounting::statement::StatementEntry;
 use crate::accounting::{AccountingPeriod, DayBoundary, JournalEntry};
@@ -28,7 +31,9 @@ use crate::box_office::till_tax::{RefundTax, TaxShares};
 use crate::checkout::basket::JoinedHold;
 use crate::customers::Customer;
 use crate::customers::contact::ContactDetails;
-use crate::customers::rows::{CustomerLink, CustomerOfEmail, FormerCustomer, ReservationCustomer};
+use crate::customers::rows::{
+    CustomerLink, CustomerOfEmail, FormerCustomer, ImportedNamesake, ReservationCustomer,
+};
 use crate::door::{AdmissionRules, TicketAttendance, Visitors};
 use crate::gift_cards::products::HeldCardMessage;
 use crate::gift_cards::{Card, CardEntry, CardOfCode, ReservedCards};
@@ -115,6 +120,7 @@ kinds! {
     221 Keep Customer by id; // own office, customer
     222 Keep CustomerLink; // own office, `CustomerLink::item`
     223 Keep CustomerOfEmail; // own office, `CustomerOfEmail::items_of`
+    229 Keep ImportedNamesake; // own office, `ImportedNamesake::item_of`
     224 Keep FormerCustomer by id; // own office, customer
     213 Remove JoinedHold by id; // own office, hold
     7 KeepWithOrder DoorNote by id; // performance, order
@@ -153,6 +159,7 @@ kinds! {
     110 Remove DocumentDetails; // own office, `DocumentNumber::key`
     111 Remove InvoiceRequest by id; // own office, order
     112 Remove WaitingInvoice by id; // own office, order
+    113 KeepWithOrder Donor by id; // own office, order
     120 Remove StatementEntry; // own office, `StatementEntry::key`
     75 Remove JournalEntry; // own office, entry number
     76 Remove DayBoundary; // own office, `JournalHead::boundary_key`
@@ -364,6 +371,30 @@ pub(crate) trait OfficeRows: ReadableTable<&'static PairKey, &'static [u8]> {
     ) -> Result<Vec<u128>, FatalError> {
         let rows = self.range::<&PairKey>(&record_key::<T>(scope, first)..=&record_key::<T>(scope, last))?;
         rows.map(|row| Ok(split_pair(row?.0.value()).1)).collect()
+    }
+
+    /// Like [`items_between`](Self::items_between), but returns `None` as soon as the keys have more than `limit` distinct
+    /// prefixes. A prefix is a key without its last `suffix_bits`.
+    fn items_up_to<T: OfficeRecord>(
+        &self,
+        scope: u128,
+        range: RangeInclusive<u128>,
+        suffix_bits: u32,
+        limit: usize,
+    ) -> Result<Option<Vec<u128>>, FatalError> {
+        let keys = [*range.start(), *range.end()].map(|item| record_key::<T>(scope, item));
+        let mut items = Vec::<u128>::new();
+        let mut prefixes = 0;
+        for row in self.range::<&PairKey>(&keys[0]..=&keys[1])?.inspect(count_key) {
+            let item = split_pair(row?.0.value()).1;
+            prefixes +=
+                usize::from(items.last().is_none_or(|last| last >> suffix_bits != item >> suffix_bits));
+            if prefixes > limit {
+                return Ok(None);
+            }
+            items.push(item);
+        }
+        Ok(Some(items))
     }
 
     /// Returns all allotments of a performance, including closed ones.

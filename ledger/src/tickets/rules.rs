@@ -78,13 +78,23 @@ impl LedgerEntry<'_> {
         order: &Order,
         selects: &dyn Fn(usize, &str) -> bool,
     ) -> Result<(), FatalError> {
+        self.replace_names(order, selects, "")
+    }
+
+    /// Like [`remove_names`](Self::remove_names), but leaves `new_name` in their place.
+    pub(crate) fn replace_names(
+        &mut self,
+        order: &Order,
+        selects: &dyn Fn(usize, &str) -> bool,
+        new_name: &str,
+    ) -> Result<(), FatalError> {
         if self.level < levels::NAMED_TICKETS {
             return Ok(());
         }
         let attendees = self.load_supplement(order.id)?.attendees;
         let selected = attendees.named().filter(|(index, name)| selects(usize::from(*index), name));
-        let removed: Vec<_> = selected.map(|(index, _name)| (usize::from(index), "")).collect();
-        self.set_names(order, &removed)
+        let names: Vec<_> = selected.map(|(index, _name)| (usize::from(index), new_name)).collect();
+        self.set_names(order, &names)
     }
 
     /// Removes the names of the `erased` people, and those on the tickets that an erased person holds.

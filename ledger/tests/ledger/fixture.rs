@@ -27,7 +27,7 @@ pub(crate) const START_MS: u64 = 1_800_000_000_000;
 /// Default start time of a performance: 100 hours after `START_MS`.
 pub(crate) const SHOW_START_MS: u64 = START_MS + 100 * 3_600_000;
 
-pub(crate) const NEWEST_LEVEL: Level = levels::ASSIGNED_VENUES;
+pub(crate) const NEWEST_LEVEL: Level = levels::COMPLETE_MERGES;
 
 /// Returns the feature level of a test that names none. `tests/run` repeats the core tests with `LEDGER_LEVEL=0`, because old logs
 /// replay by the rules of that level.

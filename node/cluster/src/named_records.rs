@@ -1,7 +1,7 @@
 //! Reads and writes the directory's [named records](NamedRecord) from any full node.
 //!
-//! A confined box office can only read the site's brand. A replica of the directory's group can also read its own, possibly stale,
-//! copy with [`Snapshot::directory`].
+//! A confined box office can only read the site's brand, and add erased people. A replica of the directory's group can also
+//! read its own, possibly stale, copy with [`Snapshot::directory`].
 
 use crate::queries::ConfinedAccess;
 use crate::remote_query;

@@ -551,11 +551,13 @@ routes! {
     GET    "/v1/venues/{id}/used-returns"                         Id       SignedIn(ViewOrders)        Default Small Api  1 Report NoStore Read("venues.used-returns.view") => VENUE_USED_RETURNS;
     GET    "/v1/venues/{id}/reports"                              Id       Organizer(ViewSales)        Default Small Api  4 Report NoStore Off    => VENUE_REPORTS;
     GET    "/v1/customers"                                        Anywhere Organizer(ViewOrders)       Default Small Api  4 Report NoStore Export("customers.view") => CUSTOMERS;
+    GET    "/v1/people"                                           Anywhere Organizer(ViewOrders)       Default Small Api  4 Report NoStore Export("customers.view") => PEOPLE;
     GET    "/v1/consent-withdrawals"                              Anywhere Organizer(ViewOrders)       Default Small Api  4 Report NoStore Export("customers.withdrawals.view") => CONSENT_WITHDRAWALS;
     GET    "/v1/bookings/{id}/customer"                           Id       Organizer(ViewOrders)       Default Small Api  4 Never  NoStore Read("bookings.customer.view") +AllVenues => BOOKING_CUSTOMER;
     PATCH  "/v1/bookings/{id}/customer"                           Id       Organizer(EditOrders)       Default Small Api  4 Never  NoStore Change("bookings.customer.update") +AllVenues needs ServeBuyers => BOOKING_CUSTOMER_PATCH;
     PATCH  "/v1/packages/{id}/renewals/{renewal}/customer"        Id       Organizer(EditOrders)       Default Small Api  4 Never  NoStore Change("packages.renewals.customer.update") +AllVenues needs ServeBuyers => RENEWAL_CUSTOMER_PATCH;
     GET    "/v1/packages/{id}/renewals/{renewal}/customer"        Id       Organizer(ViewOrders)       Default Small Api  4 Never  NoStore Read("packages.renewals.customer.view") +AllVenues => RENEWAL_CUSTOMER;
+    POST   "/v1/customers/{id}/consent-withdrawal"                FullNode Organizer(EditOrders)       Default Small Api  4 Never  NoStore Change("customers.consent-withdrawal.create") needs ServeBuyers => CUSTOMER_CONSENT_WITHDRAWAL;
     POST   "/v1/customers/{id}/merge"                             FullNode Organizer(EditOrders)       Default Small Api  4 Never  NoStore Change("customers.merge.create") => CUSTOMER_MERGE;
     POST   "/v1/customers/{id}/move"                              FullNode Organizer(EditOrders)       Default Small Api  4 Never  NoStore Change("customers.move.create") => CUSTOMER_MOVE;
     GET    "/v1/customers/{id}/erasure"                           FullNode Organizer(EditOrders)       Default Small Api  4 Never  NoStore Read("customers.erasure.view") => CUSTOMER_ERASURE;
@@ -859,7 +861,7 @@ routes! {
     GET    "/organizer/customers/{id}/erasure"                    FullNode Organizer(EditOrders)       Default Small Page 4 Never  NoStore Read("customers.erasure.view") => ORGANIZER_CUSTOMER_ERASURE;
     POST   "/organizer/customers/{id}/erasure"                    FullNode Organizer(EditOrders)       Default Small Page 4 Never  NoStore Change("customers.erasure.submit") => ORGANIZER_CUSTOMER_ERASURE_POST;
     GET    "/organizer/customers/{id}/export.json"                FullNode Organizer(ViewOrders)       Default Small Page 4 Never  NoStore Export("customers.data.export") => ORGANIZER_CUSTOMER_EXPORT;
-    POST   "/organizer/orders/{id}/consent-withdrawal"            Id       Organizer(EditOrders)       Default Small Page 1 Never  NoStore Change("bookings.consent-withdrawal.submit") needs ServeBuyers => ORGANIZER_CONSENT_WITHDRAWAL;
+    POST   "/organizer/customers/{id}/consent-withdrawal"         FullNode Organizer(EditOrders)       Default Small Page 4 Never  NoStore Change("customers.consent-withdrawal.submit") needs ServeBuyers => ORGANIZER_CONSENT_WITHDRAWAL;
 
     // Personal pages.
     GET    "/checkout/{id}"                                       Id       Holder                      Default Small Page 1 Never  NoStore Off    +SellerHost => PAGE_CHECKOUT;
@@ -922,6 +924,11 @@ routes! {
     POST   "/keep-address"                                        AccountLink Anyone                   Guess Small Page 1 Never  NoStore Off    => PAGE_KEEP_ADDRESS_POST;
     GET    "/find-bookings"                                       Anywhere Anyone                      Default Small Page 1 Never  Browser Off    +Indexed +SellerHost => PAGE_FIND_BOOKINGS;
     POST   "/find-bookings"                                       Email    Anyone                      Guess Small Page 1 Never  NoStore Off    +SellerHost => PAGE_FIND_BOOKINGS_POST;
+    GET    "/personal-data"                                       Anywhere Anyone                      Default Small Page 1 Never  NoStore Off    => PAGE_PERSONAL_DATA;
+    POST   "/personal-data"                                       Email    Anyone                      Guess Small Page 1 Never  NoStore Off    => PAGE_PERSONAL_DATA_POST;
+    GET    "/personal-data/{token}"                               FullNode Anyone                      Default Small Page 4 Report NoStore Off    => PAGE_GUEST_DATA;
+    POST   "/personal-data/{token}"                               FullNode Anyone                      Default Small Page 4 Never  NoStore Off    => PAGE_GUEST_DATA_POST;
+    GET    "/personal-data/{token}/export.json"                   FullNode Anyone                      Default Small Page 4 Report NoStore Off    => PAGE_GUEST_EXPORT;
     POST   "/sign-out"                                            Session  Anyone                      Default Small Page 1 Never  NoStore Off    +SellerHost => PAGE_SIGN_OUT;
     GET    "/account"                                             Session  SignedIn                    Default Small Page 1 Never  NoStore Off    => PAGE_ACCOUNT;
     POST   "/account"                                             Session  SignedIn                    Default Small Page 1 Never  NoStore Off    => PAGE_ACCOUNT_POST;
@@ -939,6 +946,7 @@ routes! {
     GET    "/account/address/proof"                               Session  SignedIn                    Default Small Page 1 Never  NoStore Off    => PAGE_PROOF;
     POST   "/account/address/proof"                               Session  SignedIn                    Default Small Page 1 Never  NoStore Off    => PAGE_PROOF_POST;
     POST   "/account/deletion"                                    Session  SignedIn                    Default Small Page 1 Never  NoStore Off    => PAGE_DELETION;
+    GET    "/account-deleted"                                     Anywhere Anyone                      Default Small Page 1 Never  NoStore Off    => PAGE_ACCOUNT_DELETED;
     GET    "/account/notifications"                               Session  SignedIn                    Default Small Page 1 Never  NoStore Off    => PAGE_NOTIFICATIONS;
     POST   "/account/notifications/read"                          Session  SignedIn                    Default Small Page 1 Never  NoStore Off    => PAGE_NOTIFICATIONS_READ;
     POST   "/account/notifications/choices"                       Session  SignedIn                    Default Small Page 1 Never  NoStore Off    => PAGE_NOTIFICATION_CHOICES;

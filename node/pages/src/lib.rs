@@ -110,7 +110,7 @@ use orders::{booking, bookings, confirmation, remembered_bookings};
 use organizations::{approvals, seller_sign_up};
 use packages::{overview, renewal, seats};
 use payments::bank_transfer;
-use privacy::guest_erasure;
+use privacy::{account_deletion, guest_data, guest_erasure};
 use refunds::buyer_cancellation;
 use site::legal;
 use tickets::{attendees, downloads, wallets};
@@ -229,6 +229,11 @@ fn page_router(app: &App) -> Router<App> {
         .route(&routes::PAGE_NEW_PASSWORD_POST, accounts::recovery::set_new_password)
         .route(&routes::PAGE_FIND_BOOKINGS, accounts::recovery::show_find_bookings)
         .route(&routes::PAGE_FIND_BOOKINGS_POST, accounts::recovery::send_booking_links)
+        .route(&routes::PAGE_PERSONAL_DATA, accounts::recovery::show_personal_data_form)
+        .route(&routes::PAGE_PERSONAL_DATA_POST, accounts::recovery::send_personal_data_link)
+        .route(&routes::PAGE_GUEST_DATA, guest_data::show_data)
+        .route(&routes::PAGE_GUEST_DATA_POST, guest_data::erase_data)
+        .route(&routes::PAGE_GUEST_EXPORT, guest_data::download_data)
         .route(&routes::PAGE_LANGUAGE, site::languages::set_language)
         .route(&routes::PAGE_SIGN_OUT, accounts::sessions::sign_out)
         .route(&routes::PAGE_ACCOUNT, accounts::profile::show_account)
@@ -239,6 +244,7 @@ fn page_router(app: &App) -> Router<App> {
         .route(&routes::PAGE_TWO_FACTOR, accounts::second_factor::show_settings)
         .route(&routes::PAGE_TWO_FACTOR_POST, accounts::second_factor::change_settings)
         .route(&routes::PAGE_DELETION, accounts::profile::delete_account)
+        .route(&routes::PAGE_ACCOUNT_DELETED, account_deletion::confirm_deletion)
         .route(&routes::PAGE_ADDRESS, accounts::email_change::change_email)
         .route(&routes::PAGE_ADDRESS_EMAIL, accounts::email_change::resend_verification)
         .route(&routes::PAGE_PROOF, accounts::email_change::show_verify_email)

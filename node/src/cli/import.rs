@@ -10,7 +10,7 @@ use marquee_cluster::replica::Replica;
 use marquee_config::Settings;
 use marquee_formats::file_format::{ImportFormat, ImportParams};
 use marquee_formats::import::{
-    CheckedImport, Diagnostic, Encoding, ImportField, ImportInput, SourceFile, check,
+    CheckedImport, Diagnostic, Encoding, EncodingHints, ImportField, ImportInput, SourceFile, check,
 };
 use marquee_formats::jsonld::parse_terms;
 use marquee_ledger::plural::counted;
@@ -122,21 +122,35 @@ struct CountsOutput {
 }
 
 pub(super) fn run(settings: Settings, wanted: &ImportArgs) -> Result<ExitCode, CliError> {
-    let mut input = ImportInput::from_path(&wanted.file, wanted.format, wanted.encoding)?;
-    // Print the guessed encoding before any parse errors, because a wrong guess may have caused them.
-    for (name, guess) in std::mem::take(&mut input.guessed_encodings) {
-        output::notice(&format!("{name} is not UTF-8; reading it as {guess} (override with --encoding)"));
-    }
+    let mut input = read_input(wanted, "")?;
     geonames::load(&settings.storage.data_dir)?;
     // A catalog document is self-contained, so validate it before opening the node.
-    let documents =
-        input.check_documents(&settings.cluster.selling).map(map_validation_errors).transpose()?;
+    let documents = input.check_documents(&settings.cluster.selling);
+    if documents.is_some() {
+        print_guessed_encodings(&mut input);
+    }
+    let documents = documents.map(map_validation_errors).transpose()?;
     build_runtime()?.block_on(async {
         let node = Node::open(settings, SocketAddr::from(([127, 0, 0, 1], 0))).await?;
-        let done = import_files(&node, &input, documents, wanted).await;
+        let done = import_files(&node, input, documents, wanted).await;
         node.close().await?;
         done
     })
+}
+
+fn read_input(wanted: &ImportArgs, country: &str) -> Result<ImportInput, CliError> {
+    Ok(ImportInput::from_path(
+        &wanted.file,
+        wanted.format,
+        EncodingHints { chosen: wanted.encoding, country },
+    )?)
+}
+
+/// Call it before printing any parse errors, because a wrong guess may have caused them.
+fn print_guessed_encodings(input: &mut ImportInput) {
+    for (name, guess) in std::mem::take(&mut input.guessed_encodings) {
+        output::notice(&format!("{name} is not UTF-8; reading it as {guess} (override with --encoding)"));
+    }
 }
 
 /// Imports the demo catalog for an organizer, skipping entries that already exist.
@@ -160,11 +174,19 @@ pub(super) async fn import_demo_files(
 
 async fn import_files(
     node: &Node,
-    input: &ImportInput,
+    mut input: ImportInput,
     documents: Option<CheckedImport>,
     wanted: &ImportArgs,
 ) -> Result<ExitCode, CliError> {
-    let writer = catalog_writer(node, find_organizer(&node.app().replica, &wanted.owner).await?);
+    let replica = &node.app().replica;
+    let owner = find_organizer(replica, &wanted.owner).await?;
+    // Only the open node knows the seller's country. A pipe cannot be read again.
+    if !input.guessed_encodings.is_empty() && wanted.file.is_file() {
+        let country = replica.catalog_cache().read().seller_country(OrganizationId::from_owner(owner));
+        input = read_input(wanted, &country)?;
+    }
+    print_guessed_encodings(&mut input);
+    let writer = catalog_writer(node, owner);
     let importer = importer(node, &writer);
     let checked = documents.map_or_else(|| input.check(&wanted.given, importer.context()), Ok);
     if checked.is_err() {

@@ -35,7 +35,9 @@ fn read_source_files() -> Vec<(PathBuf, String)> {
 fn serialized_types_derive_stored() {
     // A backup's records are not replicated, and have their own format version. A query's arguments are not stored.
     // The codec only frames borrowed `Stored` values, and its own tests pin those frames.
-    let exempt = ["backup/mod.rs", "accounting/queries.rs", "machine/codec/mod.rs"];
+    // An erased person is stored only as the name of a record, and serialized only in queries.
+    let exempt =
+        ["backup/mod.rs", "accounting/queries.rs", "machine/codec/mod.rs", "directory/erased_people.rs"];
     let is_replicated = |(path, _source): &(PathBuf, String)| !exempt.iter().any(|file| path.ends_with(file));
     for (path, source) in read_source_files().into_iter().filter(is_replicated) {
         let mut derives = source.split("#[derive(").skip(1).filter_map(|rest| rest.split(')').next());

@@ -158,7 +158,9 @@ async fn only_the_holder_sees_a_transferred_tickets_code() {
     let listed = show.get("/v1/accounts/me/tickets", &grace).await.json();
     assert_eq!(listed["items"], json!([scene.get_ticket(&grace).await]));
     let reported = show.get("/v1/accounts/me/export", &grace).await.json();
-    assert_eq!((&reported["tickets"], &reported["bookings"]), (&listed["items"], &json!([])));
+    let exported = &reported["tickets"][0];
+    assert_eq!((&exported["id"], &exported["code"]), (&listed["items"][0]["id"], &Value::Null));
+    assert_eq!(reported["bookings"], json!([]));
     assert_eq!(show.get("/v1/accounts/me/bookings", &grace).await.json()["items"], json!([]));
     let order = format!("/v1/bookings/{}", expect_str(&scene.order["id"]));
     show.get(&order, &grace).await.assert_problem(404, "unknown-order");
@@ -511,10 +513,10 @@ async fn transfer_works_through_any_node_and_after_a_venue_move() {
     };
     tokio::time::timeout(Duration::from_secs(30), listed).await.unwrap();
     for node in 1..=3 {
-        for (list, items) in [("me/tickets", "items"), ("me/export", "tickets")] {
+        for (list, items, field) in [("me/tickets", "items", "code"), ("me/export", "tickets", "id")] {
             let path = format!("/v1/accounts/{list}");
             let reported = send_to_node(&trio, node, ("GET", &path), grace, &Value::Null).await.json();
-            assert_eq!(reported[items][0]["code"], accepted["code"], "node {node}, {list}: {reported}");
+            assert_eq!(reported[items][0][field], accepted[field], "node {node}, {list}: {reported}");
         }
     }
     trio.audit_ledgers().await;

@@ -18,6 +18,7 @@ pub mod organizations;
 pub mod packages;
 pub mod payments;
 pub mod pricing;
+pub mod privacy;
 pub mod references;
 pub mod refunds;
 pub mod search;

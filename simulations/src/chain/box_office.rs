@@ -113,6 +113,7 @@ fn cash_sale(plan: &OrderPlan) -> Operation {
         secret: plan.secret,
         seller: people::seller_name(false).to_owned(),
         options: None,
+        has_marketing_consent: false,
     };
     let tender = Tender::Cash { given: None };
     Operation::Transact(Box::new(TillTransaction { sale: Some(sale), back: None, tender, expected: None }))

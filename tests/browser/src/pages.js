@@ -43,6 +43,8 @@ export const CUSTOMER_PAGES = [
   { name: "standing", path: async (world) => `/performances/${await world.standing()}`, unlisted: true, ready: "#ticket-form[data-ready]" },
   { name: "sign-in", path: () => "/sign-in" },
   { name: "forgotten-password", path: () => "/forgotten-password" },
+  { name: "personal-data", path: () => "/personal-data", unlisted: true },
+  { name: "account-deleted", path: () => "/account-deleted?retained=contact,ticket_count", unlisted: true },
   { name: "sign-up", path: () => "/sign-up" },
   { name: "continue", path: async (world) => `/continue/${await world.sellerWithHost()}`, as: "customer", unlisted: true },
   { name: "left-seller", path: async (world) => `/continue/${await world.sellerWithHost()}?signed_out=true`, as: "customer", unlisted: true },

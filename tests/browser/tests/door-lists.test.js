@@ -47,3 +47,17 @@ test("a festival is chosen on each of its days, and yesterday's show is not", ()
   const chosen = (hours) => new Lists(post, {}, {}, { nowMs: () => startMs + hours * HOUR_MS }).chosen().map(({ id }) => id);
   assert.deepEqual([1, 30, 71, 80].map(chosen), [["festival", "show"], ["festival"], ["festival"], []]);
 });
+
+test("an offline phone deletes a performance's names when it closes", async () => {
+  const closesMs = Date.parse("2027-07-02T18:00Z");
+  const dates = [["matinee", 0], ["evening", 5]].map(([id, hours]) => ({ id, names_expire_at: new Date(closesMs + hours * HOUR_MS).toISOString() }));
+  const post = { office: { id: "office", venue: { time_zone: "UTC" } }, dates, picked: [] };
+  const rows = new Map(dates.map(({ id }) => [id, {}]));
+  const names = { drop: (goes) => [...rows].filter(([id, row]) => goes(row, id)) };
+  const store = { names, write: async (plan) => plan().forEach(([id]) => rows.delete(id)) };
+  const line = { ask: () => Promise.reject(new Error("offline")) };
+  for (const [nowMs, kept] of [[closesMs - 1, ["matinee", "evening"]], [closesMs, ["evening"]]]) {
+    await assert.rejects(new Lists(post, store, line, { nowMs: () => nowMs }).refresh(), /offline/);
+    assert.deepEqual([...rows.keys()], kept);
+  }
+});

@@ -77,5 +77,13 @@ test("a card file is imported after the seller's decisions, and corrected only o
   await page.locator("#import-file").setInputFiles({ name: "unmarked.csv", mimeType: "text/csv", buffer: unmarked });
   await page.locator("#import-encoding").selectOption("UTF-16LE");
   await press("import-preview", "Balances in the file: $26.00");
+
+  const legacy = Buffer.from(corrected.replace(",25,", ",40,").replace("Pat", "Zoë"), "latin1");
+  await page.locator("#import-file").setInputFiles({ name: "legacy.csv", mimeType: "text/csv", buffer: legacy });
+  await page.locator("#import-encoding").selectOption("UTF-8");
+  await press("import-preview", "The file is not UTF-8");
+  await page.locator("#import-encoding").selectOption("windows-1252");
+  await press("import-preview", "There is nothing to import");
+  assert.ok(await result.getByText("Already imported: 1").isVisible());
   assert.deepEqual(wrong, []);
 });

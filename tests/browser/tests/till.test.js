@@ -367,8 +367,15 @@ test("a customer is found in another performance, and a taken seat opens its boo
 test("what an organizer refunds of a counter's sale is owed until a till pays it", async () => {
   await type(ada, "1\n");
   await ada.getByText("Add customer details").click();
-  await ada.getByLabel("E-mail").fill("noor@example.com");
+  const consent = ada.getByLabel("news and offers from");
+  assert.equal(await consent.isChecked(), false);
+  await consent.check();
+  await consent.press("Enter");
+  await shows(top(ada), "Marketing consent needs an e-mail address");
+  await ada.getByLabel("E-mail for tickets").fill("noor@example.com");
   const { booking } = await ring(ada, "\n");
+  await boss.goto(`/organizer/orders/${booking.id}/customer`);
+  await shows(boss.getByTestId("consent"), "Given");
   await boss.goto(`/organizer/orders/${booking.id}/refund?what=amount&amount=5&reason=Draught&review=yes`);
   await shows(boss, "owed until a till pays it out");
   await boss.getByTestId("refund-confirm").click();

@@ -50,7 +50,14 @@ pub(crate) fn run(input: &[u8]) -> bool {
     if *tag == ORDER_FILE_TAG {
         return order_files::run(bytes);
     }
-    let Ok(input) = ImportInput::from_bytes("input", bytes, Some(format), None) else { return false };
+    let Ok(input) = ImportInput::from_bytes(
+        "input",
+        bytes,
+        Some(format),
+        marquee_formats::import::EncodingHints::default(),
+    ) else {
+        return false;
+    };
     _ = ImportFormat::detect(&input.sources[0]);
 
     let replica = &CATALOG.replica;

@@ -5,6 +5,7 @@ use crate::accounting::documents::{
     DocumentPaymentMethod, DocumentRequest, MAX_CORRECTIONS, NumberSequence, OrderDocuments, amounts,
     read_document, read_order_documents,
 };
+use crate::accounting::donors::read_donor;
 use crate::apply::{ApplyError, CommandResult, LedgerEntry};
 use crate::checkout::input::MAX_ANSWER_CHARS;
 use crate::command::Outcome;
@@ -187,7 +188,8 @@ impl LedgerEntry<'_> {
         let (kind, recipient) = if !address.is_empty() {
             (DocumentKind::Invoice, address.to_owned())
         } else if order.needs_invoice() {
-            (DocumentKind::Invoice, order.buyer.name.clone())
+            let donor = read_donor(&*self.tables.offices, order.id)?;
+            (DocumentKind::Invoice, donor.map_or_else(|| order.buyer.name.clone(), |donor| donor.person.name))
         } else {
             (DocumentKind::Receipt, String::new())
         };
@@ -319,6 +321,8 @@ impl LedgerEntry<'_> {
         known.numbers.push(number);
         if !document.recipient.is_empty() {
             known.named_at_ms = Some(now_ms);
+            // An invoice with a donation acknowledges its donor.
+            document.names_former_buyer |= read_donor(&*self.tables.offices, order.id)?.is_some();
         }
         if let Some(details) = details {
             let details = self.add_payment_details(order, &document, details)?;

@@ -40,11 +40,13 @@ impl LedgerEntry<'_> {
         let previous = self.load_payment_link(id, &hold)?;
         // All checks passed; no rejection past this point.
         let is_resent = previous.as_ref().is_some_and(|previous| previous.email == request.email);
+        let kept_consent_ms = previous.as_ref().filter(|_link| is_resent).and_then(|link| link.consent_at_ms);
         let link = PaymentLink {
             email: request.email.clone(),
             clerk: request.clerk.clone(),
             expires_at_ms,
             holds: previous.map(|previous| previous.holds).unwrap_or_default(),
+            consent_at_ms: request.has_marketing_consent.then_some(self.at.now_ms).or(kept_consent_ms),
         };
         self.save_payment_link(holds, &link, if is_resent { hold.secret } else { request.secret })?;
         Ok(Outcome::Done)
@@ -139,6 +141,7 @@ impl LedgerEntry<'_> {
             let mut supplement = self.load_supplement(order)?;
             supplement.taken_by = Some(link.clerk.clone());
             self.save_supplement(order, &supplement)?;
+            self.inherit_link_consent(order, link)?;
             // A free order is already booked.
             let Some(mut hold) = tables::read_hold(&*self.tables.holds, id.0)? else { continue };
             if !self.is_held_for_transfer(&hold)? {

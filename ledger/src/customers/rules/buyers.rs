@@ -53,8 +53,13 @@ impl LedgerEntry<'_> {
                 self.save_order(&mut order)?;
             }
         }
+        self.rewrite_donors(*venue, &|donor| is_theirs(&donor.person), &|person| {
+            person.email.clone_from(new_email)
+        })?;
         if *was_confirmed {
-            for customer in sole_users_of(old_email, self.customers_at(*venue, old_email, None)?) {
+            for customer in
+                sole_users_of(old_email, self.customers_at(*venue, old_email, None)?.unwrap_or_default())
+            {
                 self.set_email(customer, new_email, "", &[])?;
             }
         }
@@ -68,6 +73,14 @@ impl LedgerEntry<'_> {
                 self.rewrite_buyer(record, Buyer { name: name.to_owned(), ..buyer })?;
             }
         }
+        self.rewrite_donors(
+            customer.id.partition(),
+            &|donor| {
+                donor.belongs_to(customer)
+                    && (donor.person.name.is_empty() || customer.has_name(&donor.person.name))
+            },
+            &|person| name.clone_into(&mut person.name),
+        )?;
         name.clone_into(&mut customer.name);
         customer.renamed_at_ms = self.at.now_ms;
         Ok(())
@@ -127,6 +140,11 @@ impl LedgerEntry<'_> {
             self.rewrite_buyer(record, buyer)?;
             changed.extend(record.order());
         }
+        self.rewrite_donors(
+            customer.id.partition(),
+            &|donor| donor.belongs_to(&customer) && donor.person.account.is_none(),
+            &|person| email.clone_into(&mut person.email),
+        )?;
         let old_email = std::mem::replace(&mut customer.email, email.to_owned());
         let mut others = std::mem::take(&mut customer.other_emails);
         others.extend(is_old_email_used.then_some(old_email));
@@ -147,7 +165,7 @@ impl LedgerEntry<'_> {
         Ok(own)
     }
 
-    fn rewrite_buyer(&mut self, record: CustomerRecord, buyer: Buyer) -> Result<(), FatalError> {
+    pub(super) fn rewrite_buyer(&mut self, record: CustomerRecord, buyer: Buyer) -> Result<(), FatalError> {
         self.note_erased(Erased::Buyer);
         match record {
             CustomerRecord::Order(id) => self.rewrite_order(id, buyer),

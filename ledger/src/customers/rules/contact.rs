@@ -227,6 +227,7 @@ impl LedgerEntry<'_> {
     /// Unlinks an order and removes its copy. Unlike an empty entry, this hides no details of the buyer's other orders.
     pub(crate) fn clear_contact(&mut self, order: OrderId) -> Result<(), FatalError> {
         self.set_link(CustomerRecord::Order(order), None)?;
+        self.clear_payer_details(order)?;
         self.change_contact(order, &|known| *known = ContactDetails::default())
     }
 

@@ -1,5 +1,7 @@
 //! Erasing a customer, and the effect of an order's erasure and of going live on its customer.
 
+use std::collections::BTreeSet;
+
 use crate::apply::{ApplyError, LedgerEntry};
 use crate::box_office::phone_orders::PaymentLink;
 use crate::box_office::till::Reservation;
@@ -23,6 +25,7 @@ impl LedgerEntry<'_> {
         id: CustomerId,
         merged: &[CustomerId],
         invoices_before_ms: u64,
+        reviewed: Option<&[CustomerRecord]>,
     ) -> Result<CustomerOutcome, ApplyError> {
         if merged.len() > MAX_MERGED {
             return Err(CustomerRefusal::TooMany.into());
@@ -36,9 +39,21 @@ impl LedgerEntry<'_> {
                 return Err(CustomerRefusal::OtherSeller.into());
             }
         }
+        if let Some(reviewed) = reviewed {
+            self.check_review(&ids, reviewed)?;
+        }
         // All checks passed; no rejection past this point.
         // A restore repeats the command in every group. Only the venue's own may store its rows.
         let has_venue = self.tables.offices.has_any::<Seller>(id.scope())?;
+        // The erasure of their orders may have deleted the customer already.
+        let mut donor_ids = ids.clone();
+        for id in &ids {
+            if let Some(customer) = self.find_customer(*id)? {
+                donor_ids.push(customer.id);
+                donor_ids.extend(customer.merged);
+            }
+        }
+        self.erase_donations_of(id.partition(), seller, &donor_ids, invoices_before_ms)?;
         for id in ids {
             if let Some(customer) = self.find_customer(id)? {
                 for record in self.links_of(customer.id)? {
@@ -62,6 +77,44 @@ impl LedgerEntry<'_> {
         }
         self.note_erased(Erased::Buyer);
         Ok(CustomerOutcome::Erased)
+    }
+
+    /// Applies [`EraseReservation`](crate::customers::CustomerAction::EraseReservation).
+    pub(super) fn erase_single_reservation(
+        &mut self,
+        seller: OrganizationId,
+        record: CustomerRecord,
+    ) -> Result<CustomerOutcome, ApplyError> {
+        let CustomerRecord::Reservation(_performance, id) = record else {
+            return Err(CustomerRefusal::Unknown.into());
+        };
+        let Some(person) = self.person_in(record)? else { return Ok(CustomerOutcome::Erased) };
+        if person.seller.is_some_and(|known| known != seller) {
+            return Err(CustomerRefusal::OtherSeller.into());
+        }
+        // All checks passed; no rejection past this point.
+        self.erase_reservation(id)?;
+        self.set_link(record, None)?;
+        self.note_erased(Erased::Buyer);
+        Ok(CustomerOutcome::Erased)
+    }
+
+    /// The customer may have lost records since the review, because a request erases their orders first.
+    fn check_review(&self, ids: &[CustomerId], reviewed: &[CustomerRecord]) -> Result<(), ApplyError> {
+        let reviewed: BTreeSet<&CustomerRecord> = reviewed.iter().collect();
+        for id in ids {
+            let Some(customer) = self.find_customer(*id)? else { continue };
+            if customer.merged.iter().chain([&customer.id]).any(|id| !ids.contains(id)) {
+                return Err(CustomerRefusal::ChangedSinceReview.into());
+            }
+            for record in self.links_of(customer.id)? {
+                // A review lists no record that names nobody.
+                if !reviewed.contains(&record) && self.person_in(record)?.is_some() {
+                    return Err(CustomerRefusal::ChangedSinceReview.into());
+                }
+            }
+        }
+        Ok(())
     }
 
     /// Removes erased customers from a discarded change, and from their own orders in it. Returns whether it had any.

@@ -11,8 +11,10 @@ use crate::change::Change;
 use crate::customers::contact::ContactDetails;
 use crate::customers::contact_records::{CustomerRecord, LinkedRecords};
 use crate::customers::identity::{CustomerRows, Match, is_same_text};
-use crate::customers::rows::{CustomerLink, CustomerOfEmail, FormerCustomer, ReservationCustomer};
-use crate::customers::{Customer, RecordPerson};
+use crate::customers::rows::{
+    CustomerLink, CustomerOfEmail, FormerCustomer, ImportedNamesake, ReservationCustomer,
+};
+use crate::customers::{Customer, MAX_SHARING, RecordPerson};
 use crate::ids::{CustomerId, EventId, OrderId, OrganizationId, PerformanceId};
 use crate::levels;
 use crate::orders::order::{Buyer, Order};
@@ -206,7 +208,7 @@ impl LedgerEntry<'_> {
         self.tables.offices.put_record(id.scope(), id.0, &FormerCustomer { survivor, at_ms: self.at.now_ms })
     }
 
-    /// Replaces or deletes a customer's row and its entries in the index of e-mail addresses.
+    /// Replaces or deletes a customer's row and its index entries.
     fn write_customer(&mut self, id: CustomerId, new: Option<&Customer>) -> Result<(), FatalError> {
         let old = self.office_row::<Customer>(id.scope(), id.0)?;
         if old.as_ref() == new {
@@ -225,6 +227,14 @@ impl LedgerEntry<'_> {
             });
         }
         let rows = &mut self.tables.offices;
+        if self.level >= levels::BOUNDED_SHARING {
+            if let Some(item) = old.as_ref().and_then(ImportedNamesake::item_of) {
+                rows.delete_record::<ImportedNamesake>(id.scope(), item)?;
+            }
+            if let Some(item) = new.and_then(ImportedNamesake::item_of) {
+                rows.put_record(id.scope(), item, &ImportedNamesake(id))?;
+            }
+        }
         before
             .difference(&after)
             .try_for_each(|item| rows.delete_record::<CustomerOfEmail>(id.scope(), *item))?;
@@ -249,6 +259,16 @@ impl CustomerRows for LedgerEntry<'_> {
         items: RangeInclusive<u128>,
     ) -> Result<Vec<u128>, FatalError> {
         self.tables.offices.items_between::<T>(scope, *items.start(), *items.end())
+    }
+
+    fn sharing_items(
+        &self,
+        scope: u128,
+        items: RangeInclusive<u128>,
+        suffix_bits: u32,
+    ) -> Result<Option<Vec<u128>>, FatalError> {
+        let limit = if self.level >= levels::BOUNDED_SHARING { MAX_SHARING } else { usize::MAX };
+        self.tables.offices.items_up_to::<CustomerOfEmail>(scope, items, suffix_bits, limit)
     }
 
     fn stored_order(&self, id: OrderId) -> Result<Option<Order>, FatalError> {

@@ -1,6 +1,7 @@
-//! Withdrawing [marketing consent](crate::customers::marketing).
+//! Passing on and withdrawing [marketing consent](crate::customers::marketing).
 
 use crate::apply::{CommandResult, LedgerEntry};
+use crate::box_office::phone_orders::PaymentLink;
 use crate::command::Outcome;
 use crate::customers::marketing::{EndedConsent, MAX_ENDED_CONSENTS, MarketingChoice};
 use crate::ids::{AccountId, OrderId};
@@ -29,6 +30,16 @@ impl LedgerEntry<'_> {
         }
     }
 
+    /// Gives a phone order the consent that its clerk recorded, unless the buyer gave it again at checkout.
+    pub(crate) fn inherit_link_consent(&mut self, id: OrderId, link: &PaymentLink) -> Result<(), FatalError> {
+        if link.consent_at_ms.is_none() {
+            return Ok(());
+        }
+        let mut order = self.load_linked_order(id)?;
+        order.choice.marketing = order.choice.marketing.or_else(|| link.consent_of(&order.buyer));
+        self.save_order(&mut order)
+    }
+
     /// Removes the choice of a buyer whom the order loses. The caller must save the order.
     pub(crate) fn remove_marketing_choice(&mut self, order: &mut Order) -> Result<(), FatalError> {
         self.record_ended_consent(order, "")?;
@@ -38,7 +49,7 @@ impl LedgerEntry<'_> {
 
     /// Records that the order's choice, if it has one, no longer applies to `email`. A withdrawal counts too, because a
     /// mailing list may not have read it yet. An entry without an e-mail address replaces all others.
-    pub(super) fn record_ended_consent(&mut self, order: &Order, email: &str) -> Result<(), FatalError> {
+    pub(crate) fn record_ended_consent(&mut self, order: &Order, email: &str) -> Result<(), FatalError> {
         if !self.has_customers() || order.choice.marketing.is_none() {
             return Ok(());
         }

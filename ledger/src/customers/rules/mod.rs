@@ -3,9 +3,12 @@
 mod adoption;
 mod buyers;
 mod contact;
+mod corrections;
 mod erasure;
 mod links;
 mod marketing;
+mod merging;
+mod payers;
 mod sales;
 
 pub(crate) use self::sales::CustomerEntry;
@@ -13,7 +16,7 @@ use crate::apply::{ApplyError, LedgerEntry};
 use crate::customers::contact_records::CustomerRecord;
 use crate::customers::identity::{CustomerRows, Match};
 use crate::customers::{
-    Customer, CustomerAction, CustomerCommand, CustomerField, CustomerOutcome, CustomerRef, CustomerRefusal,
+    Customer, CustomerAction, CustomerCommand, CustomerOutcome, CustomerRef, CustomerRefusal,
     EMAIL_CODE_ATTEMPTS, EMAIL_CODE_MS, MAX_LISTED_RECORDS, MAX_MERGED, PendingEmail, RecordPerson,
 };
 use crate::ids::{CustomerId, OrderId, OrganizationId};
@@ -28,8 +31,17 @@ impl LedgerEntry<'_> {
     ) -> Result<CustomerOutcome, ApplyError> {
         check_records(command.venue(), &command.records)?;
         let id = match (command.customer, &command.action) {
-            (CustomerRef::Id(id), CustomerAction::Erase { merged, invoices_before_ms }) => {
-                return self.erase_customers(command.seller, id, merged, *invoices_before_ms);
+            (CustomerRef::Id(id), CustomerAction::Erase { merged, invoices_before_ms, reviewed }) => {
+                return self.erase_customers(
+                    command.seller,
+                    id,
+                    merged,
+                    *invoices_before_ms,
+                    reviewed.as_deref(),
+                );
+            }
+            (CustomerRef::Record(record), CustomerAction::EraseReservation) => {
+                return self.erase_single_reservation(command.seller, record);
             }
             (CustomerRef::Id(id), _) => {
                 let customer = self.load_customer(command.seller, id)?;
@@ -78,7 +90,9 @@ impl LedgerEntry<'_> {
         match &command.action {
             CustomerAction::Link | CustomerAction::CancelEmail => {}
             CustomerAction::Correct(input) => input.check()?,
-            CustomerAction::Rename(text) | CustomerAction::AddEmail(text) => check_text(text)?,
+            CustomerAction::Rename(text)
+            | CustomerAction::ReplaceName(text)
+            | CustomerAction::AddEmail(text) => check_text(text)?,
             CustomerAction::SetEmail { email, .. } => check_text(email)?,
             CustomerAction::RequestEmail(request) => {
                 check_text(&request.email)?;
@@ -106,7 +120,9 @@ impl LedgerEntry<'_> {
                 self.load_person(command.seller, *record)?;
             }
             // A repeated erasure could find another person in the record.
-            CustomerAction::Erase { .. } => return Err(CustomerRefusal::Unknown.into()),
+            CustomerAction::Erase { .. } | CustomerAction::EraseReservation => {
+                return Err(CustomerRefusal::Unknown.into());
+            }
         }
         Ok(())
     }
@@ -133,9 +149,14 @@ impl LedgerEntry<'_> {
         let id = customer.id;
         let listed: Vec<OrderId> = command.records.iter().filter_map(|record| record.order()).collect();
         match &command.action {
-            CustomerAction::Link | CustomerAction::Erase { .. } => {}
+            CustomerAction::Link | CustomerAction::Erase { .. } | CustomerAction::EraseReservation => {}
             CustomerAction::Correct(input) => customer.contact.enter(input, self.at.now_ms),
-            CustomerAction::Rename(name) => self.rename_customer(&mut customer, name.trim())?,
+            CustomerAction::Rename(name) => {
+                let old_name = customer.name.clone();
+                self.rename_customer(&mut customer, name.trim())?;
+                self.replace_name(&customer, &old_name)?;
+            }
+            CustomerAction::ReplaceName(rejected) => self.replace_name(&customer, rejected)?,
             CustomerAction::RequestEmail(request) => {
                 customer.pending_email = Some(PendingEmail {
                     request: request.clone(),
@@ -167,51 +188,6 @@ impl LedgerEntry<'_> {
         }
         self.save_customer(&customer)?;
         Ok(CustomerOutcome::Saved(id))
-    }
-
-    /// The caller must save the survivor.
-    fn merge_customers(
-        &mut self,
-        survivor: &mut Customer,
-        other: &Customer,
-        takes: &[CustomerField],
-    ) -> Result<(), FatalError> {
-        let now_ms = self.at.now_ms;
-        let mut emails: Vec<String> = survivor.emails().chain(other.emails()).map(str::to_owned).collect();
-        let mut own = self.own_records(survivor)?;
-        own.extend(self.own_records(other)?);
-        if !other.name.is_empty() && (survivor.name.is_empty() || takes.contains(&CustomerField::Name)) {
-            survivor.name.clone_from(&other.name);
-        }
-        if !other.email.is_empty() && (survivor.email.is_empty() || takes.contains(&CustomerField::Email)) {
-            survivor.email.clone_from(&other.email);
-            survivor.language.clone_from(&other.language);
-        }
-        // A record that only the discarded name made an own one must stay so, or an erasure would skip it.
-        own.retain(|person| !survivor.has_name(&person.buyer.name));
-        emails.extend(own.into_iter().map(|person| person.buyer.email));
-        survivor.set_other_emails(emails);
-        for (field, own, theirs) in [
-            (CustomerField::Phone, &mut survivor.contact.phone, &other.contact.phone),
-            (CustomerField::Address, &mut survivor.contact.address, &other.contact.address),
-            (CustomerField::Note, &mut survivor.contact.note, &other.contact.note),
-        ] {
-            if own.text != theirs.text {
-                if own.text.is_empty() || takes.contains(&field) {
-                    own.text.clone_from(&theirs.text);
-                }
-                // The choice must outrank both entries when another history is adopted.
-                own.entered_at_ms = now_ms;
-            }
-        }
-        for record in self.links_of(other.id)? {
-            self.set_link(record, Some(survivor.id))?;
-        }
-        for id in other.merged.iter().chain([&other.id]) {
-            self.mark_former(*id, Some(survivor.id))?;
-            survivor.merged.push(*id);
-        }
-        Ok(())
     }
 }
 

@@ -5,8 +5,9 @@ use crate::box_office::till_basket::{BasketItem, BasketSale};
 use crate::customers::contact::{ContactDetails, ContactInput};
 use crate::customers::contact_records::CustomerRecord;
 use crate::customers::identity::{CustomerRows, Match};
+use crate::customers::rows::ImportedNamesake;
 use crate::customers::{Customer, CustomerRefusal, RecordPerson};
-use crate::ids::{CustomerId, OrderId, OrganizationId, PerformanceId};
+use crate::ids::{CustomerId, OfficeId, OrderId, OrganizationId, PerformanceId};
 use crate::imports::{ImportKey, ImportedOrder};
 use crate::orders::order::Buyer;
 use crate::packages::Renewal;
@@ -74,6 +75,11 @@ impl LedgerEntry<'_> {
             let person = new_person(*first, seller, buyer);
             // A customer needs a record, and the payer of another person's subscription may have none.
             if of_subscribers.len() == records.len() && self.identify(&person, Match::Person)?.is_none() {
+                let mut details = ContactDetails::default();
+                details.enter(contact, self.at.now_ms);
+                for order in records.iter().filter_map(|record| record.order()) {
+                    self.store_payer_details(order, &details)?;
+                }
                 return Ok(true);
             }
             self.find_or_create_customer(&person, seller)?
@@ -183,15 +189,7 @@ impl LedgerEntry<'_> {
         let contact = &imported.contact;
         let person = new_person(record, import.seller, buyer);
         let id = if buyer.email.is_empty() {
-            let agrees = |known: &str, new: &Option<String>| {
-                known.is_empty() || new.as_deref().is_none_or(|new| new == known)
-            };
-            let known = self.customers_at(import.venue, "", Some(&buyer.name))?.into_iter().find(|known| {
-                (known.seller, known.import) == (import.seller, Some(import.id))
-                    && agrees(&known.contact.phone.text, &contact.phone)
-                    && agrees(&known.contact.address.text, &contact.address)
-            });
-            match known {
+            match self.imported_namesake(import, &buyer.name, contact)? {
                 Some(known) => known.id,
                 None if contact.is_empty() => return Ok(()),
                 None => {
@@ -208,6 +206,32 @@ impl LedgerEntry<'_> {
         };
         self.set_link(record, Some(id))?;
         self.enter_details(id, contact)
+    }
+
+    /// Returns the import's oldest customer without an e-mail address whom the details do not contradict. Among too many
+    /// namesakes, the phone number and postal address must be equal.
+    fn imported_namesake(
+        &self,
+        import: ImportKey,
+        name: &str,
+        contact: &ContactInput,
+    ) -> Result<Option<Customer>, FatalError> {
+        let Some(namesakes) = self.customers_at(import.venue, "", Some(name))? else {
+            let [phone, address] =
+                [&contact.phone, &contact.address].map(|text| text.as_deref().unwrap_or(""));
+            let item = ImportedNamesake::item_for(import.id, name, phone, address);
+            let entry = self.office_row::<ImportedNamesake>(OfficeId::for_venue(import.venue).0, item)?;
+            let known = entry.map(|entry| self.load_linked_customer(entry.0)).transpose()?;
+            return Ok(known.filter(|known| known.seller == import.seller));
+        };
+        let agrees = |known: &str, new: &Option<String>| {
+            known.is_empty() || new.as_deref().is_none_or(|new| new == known)
+        };
+        Ok(namesakes.into_iter().find(|known| {
+            (known.seller, known.import) == (import.seller, Some(import.id))
+                && agrees(&known.contact.phone.text, &contact.phone)
+                && agrees(&known.contact.address.text, &contact.address)
+        }))
     }
 
     /// Links the stored renewal of an imported subscriber, even without details.

@@ -1,4 +1,4 @@
-//! Correcting an order's buyer, for example because the e-mail address was mistyped.
+//! Correcting an order's buyer, or handing the order over to another person.
 //!
 //! The tickets may have been e-mailed to a stranger, so the change replaces the order's secret and the ticket
 //! codes. The orders of a basket share one link, so they change together.
@@ -9,8 +9,10 @@ use crate::change::{OrderNotice, OutboxTask};
 use crate::checkout::rules::orders::check_buyer;
 use crate::command::{BuyerChange, Outcome};
 use crate::money::Initiator;
+use crate::orders::buyer_change::BuyerChangeKind;
 use crate::orders::history::{Actor, MAX_BUYER_CHANGES, OrderAction};
 use crate::orders::order::{Buyer, Order, OrderStatus, TicketStatus};
+use crate::privacy::erasure::DeferredErasure;
 use crate::privacy::rules::erased_tables::Erased;
 use crate::refusal::Refusal;
 use crate::store::error::FatalError;
@@ -31,6 +33,7 @@ impl LedgerEntry<'_> {
         if self.has_after_sales_rules() && order.former_secrets().count() >= MAX_BUYER_CHANGES {
             return Err(Refusal::HistoryFull.into());
         }
+        let former = order.buyer.clone();
         let mut orders = self.other_orders(&order)?;
         orders.retain(|other| order.changes_buyer_of(other));
         orders.push(order);
@@ -42,12 +45,20 @@ impl LedgerEntry<'_> {
             self.check_buyer_limit(order.performance, &change.buyer, &order.customers, tickets)?;
         }
         // All checks passed; no rejection past this point.
+        // Anybody can order under another person's name and e-mail address, so only staff change a customer.
+        let staff_kind = change.kind.filter(|_kind| change.by.is_some());
+        if let Some(BuyerChangeKind::Correction { has_other_purchases }) = staff_kind {
+            self.add_corrected_email(change.order, &change.buyer.email, has_other_purchases)?;
+        }
         let in_packages: Vec<_> =
             orders.iter().filter(|order| order.kind().is_in_package()).map(|order| order.id).collect();
         for order in orders {
             self.replace_buyer(order, change, is_limited)?;
         }
         in_packages.into_iter().try_for_each(|order| self.update_next_renewals(order))?;
+        if staff_kind == Some(BuyerChangeKind::CORRECTION) {
+            self.remove_mistyped_buyer(change.order, &former)?;
+        }
         Ok(Outcome::Done)
     }
 
@@ -58,36 +69,46 @@ impl LedgerEntry<'_> {
         is_limited: bool,
     ) -> Result<(), FatalError> {
         let BuyerChange { buyer, secret, reason, by, .. } = change;
-        let is_handed_over = by.is_some() && !order.buyer.email.eq_ignore_ascii_case(&buyer.email);
-        if self.counts_people() && (is_handed_over || !order.buyer.is_identified()) {
+        let effects = change.effects(&order.buyer);
+        if change.kind == Some(BuyerChangeKind::Handover) {
+            self.keep_donor(&order, buyer)?;
+        }
+        if self.counts_people() && (effects.deletes_details || !order.buyer.is_identified()) {
             self.keep_erasure_of_buyer(&order)?;
         }
+        let keeps_erasure = matches!(change.kind, Some(BuyerChangeKind::Correction { .. }))
+            && order.buyer.is_identified()
+            && self.is_erasure_requested(&order)?;
         self.move_ticket_counts(&mut order, buyer, is_limited)?;
         if let Some(account) = buyer.account.filter(|_account| buyer.account != order.buyer.account) {
             self.add_task(OutboxTask::IndexOrder { account, order: order.id })?;
         }
         let action = OrderAction::BuyerChanged { former: order.secret };
         self.add_remark(&mut order, action, &Cause::account(reason, *by, Actor::Buyer));
+        if keeps_erasure {
+            // The stored request counts the changes of buyer, so it no longer selects this one.
+            let request = DeferredErasure { account: None, scope: order.buyer_erasure_scope() };
+            self.set_deferred(&order, request, true)?;
+        }
         order.secret = *secret;
-        // Consent belongs to an e-mail address, so only a corrected name keeps it.
-        if !order.buyer.email.eq_ignore_ascii_case(&buyer.email) {
+        if effects.deletes_consent {
             self.remove_marketing_choice(&mut order)?;
-            // A customer who adds an e-mail address stays the same person.
-            if is_handed_over && (!order.buyer.email.is_empty() || order.buyer.name != buyer.name) {
-                self.clear_contact(order.id)?;
-            }
-            // Correcting only a mistyped e-mail address must not cost a group its names.
-            if is_handed_over && order.buyer.name != buyer.name {
-                let is_own =
-                    |index: usize| order.tickets.get(index).is_some_and(|own| own.transferred.is_none());
-                self.remove_names(&order, &|index, _name| is_own(index))?;
-            }
+        } else if !order.buyer.email.is_empty() && !order.buyer.email.eq_ignore_ascii_case(&buyer.email) {
+            self.record_ended_consent(&order, &order.buyer.email)?;
+        }
+        if effects.deletes_contact {
+            self.clear_contact(order.id)?;
+        }
+        if effects.deletes_names {
+            let is_own = |index: usize| order.tickets.get(index).is_some_and(|own| own.transferred.is_none());
+            self.remove_names(&order, &|index, _name| is_own(index))?;
+        }
+        if effects.replaces_card_codes {
             self.rotate_card_codes(&order, by.map_or(Initiator::Buyer, Initiator::Account))?;
-            // Staff may be handing the order to another person. Buyers only correct their own e-mail address.
-            if by.is_some() {
-                order.details = None;
-                self.mark_former_buyers_documents(order.id)?;
-            }
+        }
+        if effects.deletes_details {
+            order.details = None;
+            self.mark_former_buyers_documents(order.id)?;
         }
         order.buyer = buyer.clone();
         self.note_erased(Erased::Buyer);

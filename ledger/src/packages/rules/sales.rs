@@ -90,6 +90,7 @@ impl LedgerEntry<'_> {
     ) -> Result<(), FatalError> {
         if let Some(id) = sale.renewal {
             for (_performance, order) in &sale.orders {
+                self.keep_payer_details(*order, buyer)?;
                 self.pass_customer_on(
                     CustomerRecord::Renewal(sale.package, id),
                     CustomerRecord::Order(*order),

@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use super::erased_tables::Erased;
+use crate::accounting::donors::{Donor, read_donor};
 use crate::apply::{CommandResult, LedgerEntry};
 use crate::box_office::till::{DoorNote, Receipt};
 use crate::change::{Change, OutboxTask};
@@ -92,6 +93,9 @@ impl LedgerEntry<'_> {
                 selects_buyer(order, account, scope).then_some(&order.buyer)
             }
         });
+        let donor = read_donor(&*self.tables.offices, id)?
+            .filter(|donor| donor.erasure_scope() == scope && donor.person.is_identified());
+        let person = person.or_else(|| donor.as_ref().map(|donor| &donor.person));
         let erases_all = account.is_none() && matches!(scope, ErasureScope::Account | ErasureScope::Expired);
         for discarded in &mut change.orders {
             let erases_order = erases_all && discarded.order.id == id;
@@ -256,6 +260,7 @@ impl LedgerEntry<'_> {
                 self.tables.offices.put_record(order.performance.0, 0, &RetentionCursor(order.id))?;
             }
         }
+        let donor = self.erase_donor(&order, account, scope)?;
         let erases_buyer = selects_buyer(&order, account, scope);
         if erases_buyer && scope != ErasureScope::Expired {
             self.mark_erased_reference(&order)?;
@@ -301,7 +306,7 @@ impl LedgerEntry<'_> {
                 anonymize_as_sender(&mut order, &before.buyer, None);
                 true
             }
-            ErasureScope::Buyer { .. } => false,
+            ErasureScope::Buyer { .. } => donor.is_some(),
             ErasureScope::Holder { ticket, transfers } => anonymize_holder(&mut order, ticket, transfers),
             ErasureScope::Recipient { ticket, serial } => {
                 let ticket =
@@ -318,7 +323,8 @@ impl LedgerEntry<'_> {
         }
         // Anonymizing never adds or removes a person, so the two lists are parallel.
         let pairs = before.people().zip(order.people());
-        let erased: Vec<&Buyer> = pairs.filter(|(was, is)| was != is).map(|(was, _is)| was).collect();
+        let erased: Vec<&Buyer> =
+            pairs.filter(|(was, is)| was != is).map(|(was, _is)| was).chain(&donor).collect();
         self.clear_free_text(&mut order, &erased, erases_buyer)?;
         self.forget_recipients(&order, &erased, &before.buyer)?;
         if order != before {
@@ -537,7 +543,8 @@ fn anonymize_tickets(order: &mut Order, is_theirs: impl Fn(&Buyer) -> bool) {
 /// Removes a person from a discarded order, together with all of its free text.
 pub(crate) fn anonymize_discarded(discarded: &mut DiscardedOrder, is_theirs: impl Fn(&Buyer) -> bool) {
     let DiscardedOrder { order, hold, note, rows, .. } = discarded;
-    if !order.people().any(&is_theirs) {
+    let erased_donor = rows.donor.as_mut().filter(|donor| is_theirs(&donor.person)).map(Donor::erase);
+    if erased_donor.is_none() && !order.people().any(&is_theirs) {
         return;
     }
     anonymize_tickets(order, &is_theirs);
@@ -549,6 +556,7 @@ pub(crate) fn anonymize_discarded(discarded: &mut DiscardedOrder, is_theirs: imp
         order.details = None;
         order.customers.clear();
         rows.contact = ContactDetails::default();
+        rows.payer_contact = ContactDetails::default();
         rows.customer = None;
         hold.iter_mut().for_each(|hold| hold.customers.clear());
     }
@@ -557,6 +565,7 @@ pub(crate) fn anonymize_discarded(discarded: &mut DiscardedOrder, is_theirs: imp
     order.refunds.iter_mut().for_each(|refund| refund.reason.clear());
     note.iter_mut().for_each(|note| note.text.clear());
     rows.contact.note.text.clear();
+    rows.payer_contact.note.text.clear();
     rows.attendees = Attendees::default();
 }
 

@@ -250,17 +250,18 @@ impl DiscardedChange {
         Self::empty(PerformanceId::from_parts(0, venue, 0).into())
     }
 
-    /// Turns the buyers and ticket holders whose accounts the restore has lost into guests. An account that a deferred
+    /// Turns the buyers, donors and ticket holders whose accounts the restore has lost into guests. An account that a deferred
     /// erasure names stays linked, so that the erasure still applies.
     ///
     /// # Errors
     /// If `is_lost` fails.
     pub fn unlink_accounts<E>(&mut self, is_lost: impl Fn(AccountId) -> Result<bool, E>) -> Result<(), E> {
-        for DiscardedOrder { order, erasures, .. } in &mut self.orders {
+        for DiscardedOrder { order, erasures, rows, .. } in &mut self.orders {
             let transfers = order.tickets.iter_mut().filter_map(|ticket| ticket.transferred.as_mut());
             for person in transfers
                 .flat_map(|transferred| [&mut transferred.holder, &mut transferred.from])
                 .chain([&mut order.buyer])
+                .chain(rows.donor.as_mut().map(|donor| &mut donor.person))
             {
                 if let Some(account) = person.account
                     && erasures.iter().all(|request| request.account != Some(account))

@@ -85,7 +85,9 @@ impl LedgerEntry<'_> {
         }
         self.save_supplement(order.id, &supplement)?;
         self.adopt_contact(order, buyer, &rows.contact)?;
+        self.adopt_payer_details(order, buyer, &rows.payer_contact)?;
         self.adopt_customer(order, buyer, rows.customer.as_deref())?;
+        self.adopt_donor(order, rows.donor.as_ref())?;
         self.adopt_names(order, buyer, &rows.attendees)?;
         if let Some(campaign) = &rows.campaign {
             self.record_campaign(order, campaign)?;

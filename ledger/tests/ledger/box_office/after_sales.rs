@@ -202,6 +202,7 @@ fn an_orders_history_is_bounded() {
         secret: secret_for("bob"),
         reason: String::new(),
         by: None,
+        kind: None,
     };
     assert_eq!(count_accepted(Command::ChangeBuyer(change), MAX_BUYER_CHANGES + 1), MAX_BUYER_CHANGES);
     let transfer = Command::TransferTicket { ticket: order.ticket(0), to: guest_buyer("cid") };

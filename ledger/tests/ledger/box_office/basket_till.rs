@@ -143,6 +143,7 @@ impl BasketTill {
             secret: Secret(8),
             seller: String::new(),
             options: None,
+            has_marketing_consent: false,
         };
         if !cards.is_empty() {
             let cards = cards.iter().copied().map(code).collect();

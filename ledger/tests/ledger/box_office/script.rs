@@ -242,6 +242,7 @@ impl ScriptRunner {
                 donation: words.value_after("donation").unwrap_or(0),
             }
             .boxed(),
+            has_marketing_consent: false,
         }
     }
 

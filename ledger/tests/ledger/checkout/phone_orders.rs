@@ -93,6 +93,7 @@ impl Call {
             secret: secret_for("till"),
             seller: String::new(),
             options: None,
+            has_marketing_consent: false,
         };
         let till_transaction = TillTransaction {
             sale: Some(sale),

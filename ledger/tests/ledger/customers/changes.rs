@@ -13,7 +13,7 @@ use marquee_ledger::tickets::attendees::NameChange;
 use marquee_ledger::{AccountId, Command, CustomerId, OrderId, Refusal};
 
 use super::{ann, buyer, new_shop, note, reservation, sale, with_contact, with_pick};
-use crate::checkout::baskets::Shop;
+use crate::checkout::baskets::{Shop, performance};
 use crate::fixture::VENUE;
 use crate::gift_cards::SELLER;
 use crate::packages::{DEADLINE_MS, NEXT};
@@ -194,6 +194,51 @@ fn an_erasure_frees_kept_and_reserved_seats_and_removes_the_names_on_tickets() {
         shop.submit(&command).unwrap();
         assert_eq!([0, 3].map(|date| shop.seat_letters(date)), ["b....", "....."]);
         assert_eq!(shop.rows_with(["#guest#", "Aisle"]), [0, 0]);
+    }
+}
+
+#[test]
+fn an_erasure_is_rejected_if_its_customer_has_changed_since_the_review() {
+    let changed = Err(Refusal::Customer(CustomerRefusal::ChangedSinceReview));
+    let reviewed = |shop: &Shop, order| {
+        CustomerCommand::erasure(&shop.customer_of(order), 0)
+            .with_review(Some(vec![CustomerRecord::Order(order)]))
+    };
+    let mut shop = new_shop();
+    let anns = shop.sell_to(0, 0, ann(), note("Aisle"));
+    let bobs = shop.sell_to(0, 1, buyer("Bob", "bob@example.org"), note("Balcony"));
+    let cys = shop.sell_to(0, 2, buyer("Cy", "cy@example.org"), note("Circle"));
+    let [of_ann, of_bob, of_cy] = [anns, bobs, cys].map(|order| reviewed(&shop, order));
+
+    let merge = CustomerAction::Merge { other: shop.customer_of(bobs).id, takes: Vec::new() };
+    shop.change_customer(shop.customer_of(anns).id, merge).unwrap();
+    shop.sell_to(1, 0, buyer("Cy", "cy@example.org"), note("Circle"));
+    for command in [of_ann, of_bob.clone(), of_cy] {
+        assert_eq!(shop.submit_customer(command), changed);
+    }
+    assert_eq!([anns, bobs, cys].map(|order| shop.order(order).buyer.email.is_empty()), [false; 3]);
+
+    let dees = shop.sell_to(0, 3, buyer("Dee", "dee@example.org"), note("Door"));
+    shop.submit_customer(reviewed(&shop, dees)).unwrap();
+    assert_eq!(shop.order(dees).buyer, Buyer::default());
+
+    // A restore repeats an erasure without its review.
+    shop.submit(&Command::Customer(Box::new(of_bob)).erasure_to_repeat().unwrap()).unwrap();
+    assert_eq!(shop.order(bobs).buyer, Buyer::default());
+}
+
+#[test]
+fn a_reservation_without_a_customer_is_erased_alone() {
+    let mut shop = new_shop();
+    let hold = shop.reserve_by(&reservation(0, "#caller#", ""));
+    let record = CustomerRecord::Reservation(performance(0), hold);
+    let command = CustomerCommand::new(SELLER, CustomerRef::Record(record), CustomerAction::EraseReservation);
+    assert_eq!(shop.rows_with(["#caller#"]), [1]);
+    let erasure = Command::Customer(Box::new(command));
+    for command in [erasure.erasure_to_repeat().unwrap(), erasure] {
+        shop.submit(&command).unwrap();
+        assert_eq!(shop.rows_with(["#caller#"]), [0]);
+        assert_eq!(shop.seat_letters(0), ".....");
     }
 }
 

@@ -124,7 +124,7 @@ fn a_handover_unlinks_the_purchase_and_its_renewal() {
     shop.renew_until(DEADLINE_MS);
     let buyer = fixture::guest_buyer("bob");
     let by = Some(AccountId(7));
-    let change = BuyerChange { order, buyer, secret: Secret(5), reason: String::new(), by };
+    let change = BuyerChange { order, buyer, secret: Secret(5), reason: String::new(), by, kind: None };
     shop.apply(Command::ChangeBuyer(change)).unwrap();
     let customer = shop.customer_of(kept);
     assert_eq!(shop.0.read(|reader| reader.customer_records(customer.id)).unwrap().len(), 1);

@@ -1,9 +1,14 @@
 //! Customer records, in the shop with [two seasons](crate::packages). The ledger is audited after every command.
 
 mod changes;
+mod consent;
+mod corrections;
 mod identity;
 mod markers;
+mod merges;
+mod payers;
 mod recovery;
+mod sharing;
 
 use marquee_ledger::box_office::member::ClerkPermissions;
 use marquee_ledger::box_office::till::{
@@ -66,7 +71,15 @@ fn ring(operation: Operation) -> Command {
 
 fn sale(date: usize, places: RequestedSeats, buyer: Buyer) -> Command {
     let performance = performance(date);
-    let sale = Sale { performance, places, buyer, secret: Secret(8), seller: String::new(), options: None };
+    let sale = Sale {
+        performance,
+        places,
+        buyer,
+        secret: Secret(8),
+        seller: String::new(),
+        options: None,
+        has_marketing_consent: false,
+    };
     let till_transaction = TillTransaction { sale: Some(sale), back: None, tender: CASH, expected: None };
     ring(Operation::Transact(Box::new(till_transaction)))
 }

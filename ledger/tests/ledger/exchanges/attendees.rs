@@ -54,7 +54,7 @@ fn names_survive_a_corrected_email_address_but_not_a_handover() {
         email.clone_into(&mut buyer.email);
         let buyer = buyer.clone();
         let by = Some(AccountId(1));
-        let change = BuyerChange { order, buyer, secret: Secret(8), reason: String::new(), by };
+        let change = BuyerChange { order, buyer, secret: Secret(8), reason: String::new(), by, kind: None };
         theater.apply(Command::ChangeBuyer(change)).unwrap();
         assert_eq!(theater.names(order), expected);
     }

@@ -12,19 +12,25 @@ const GIFT: i64 = 30_000;
 const RELEASED: Level = Level(21);
 
 /// Returns an order with one ticket for 10.00 and the donation.
-fn order_with_donation(level: Level) -> (Theater, OrderId) {
+pub(super) fn order_with_donation(level: Level) -> (Theater, OrderId) {
     let donation = Some(Donation { name: "Roof".to_owned(), suggested: Vec::new() });
     let mut theater = Theater::with_terms(terms_with(SalesRules { donation, ..exchange_rules() }));
     theater.0.level = level;
-    let options = Some(HoldOptions { donation: GIFT, ..HoldOptions::default() }.into());
-    let hold = HoldRequest { options, ..fixture::hold_seats("ann", &[0]) };
-    let buy = Command::Buy { hold, buyer: fixture::guest_buyer("ann"), payment: fixture::sandbox_payment() };
-    let Ok(Outcome::Ordered { order, .. }) = theater.apply(buy) else { panic!("the purchase failed") };
-    theater.capture(order);
+    let order = theater.buy_with_donation(0);
     (theater, order)
 }
 
 impl Theater {
+    pub(super) fn buy_with_donation(&mut self, seat: u32) -> OrderId {
+        let options = Some(HoldOptions { donation: GIFT, ..HoldOptions::default() }.into());
+        let hold = HoldRequest { options, ..fixture::hold_seats("ann", &[seat]) };
+        let buy =
+            Command::Buy { hold, buyer: fixture::guest_buyer("ann"), payment: fixture::sandbox_payment() };
+        let Ok(Outcome::Ordered { order, .. }) = self.apply(buy) else { panic!("the purchase failed") };
+        self.capture(order);
+        order
+    }
+
     /// Returns the order and the amount of each journal row that changes a donation.
     fn donations(&self) -> Vec<(OrderId, i64)> {
         let rows = (1..).map_while(|number| self.0.read(|reader| reader.journal_row(VENUE, number)).ok());

@@ -8,6 +8,7 @@ mod attendees;
 mod discarded;
 mod discounts;
 mod donations;
+mod donors;
 mod free_orders;
 mod imported;
 mod merge;

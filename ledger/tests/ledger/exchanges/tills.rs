@@ -26,7 +26,15 @@ fn sale(performance: PerformanceId, seats: &[u32]) -> Sale {
     let selection = fixture::hold_seats("till", seats).selection;
     let places = RequestedSeats::Free(selection);
     let secret = fixture::secret_for("till");
-    Sale { performance, places, buyer: Buyer::default(), secret, seller: String::new(), options: None }
+    Sale {
+        performance,
+        places,
+        buyer: Buyer::default(),
+        secret,
+        seller: String::new(),
+        options: None,
+        has_marketing_consent: false,
+    }
 }
 
 fn till_transaction(sale: Option<Sale>, order: Option<OrderId>, tender: Tender) -> Box<TillTransaction> {

@@ -325,6 +325,7 @@ fn a_corrected_email_address_voids_the_code_that_a_stranger_received() {
         secret: Secret(8),
         reason: String::new(),
         by: None,
+        kind: None,
     };
     shop.apply(Command::CorrectBuyer(change)).unwrap();
     assert_eq!(shop.find(&sent, true), Err(CardRefusal::Replaced));
@@ -348,8 +349,14 @@ fn a_card_that_was_spent_from_stays_with_its_holder_when_staff_change_the_buyer(
             shop.buy(&[0], &[card]).unwrap();
         }
         let buyer = fixture::guest_buyer("bob");
-        let change =
-            BuyerChange { order, buyer, secret: Secret(8), reason: String::new(), by: Some(AccountId(5)) };
+        let change = BuyerChange {
+            order,
+            buyer,
+            secret: Secret(8),
+            reason: String::new(),
+            by: Some(AccountId(5)),
+            kind: None,
+        };
         shop.apply(Command::ChangeBuyer(change)).unwrap();
         let stays = is_spent && level == levels::WHOLE_PURCHASES;
         assert_eq!(shop.find(&given, true).is_ok(), stays);
@@ -449,6 +456,7 @@ fn the_new_buyer_of_an_order_does_not_get_its_credit() {
         secret: Secret(8),
         reason: String::new(),
         by: Some(AccountId(5)),
+        kind: None,
     };
     shop.apply(Command::ChangeBuyer(change)).unwrap();
     let state = shop.find(&sent, true).unwrap();
@@ -478,8 +486,14 @@ fn an_account_has_its_credit_and_the_passes_whose_current_code_it_entered() {
     };
     let hand_over = |shop: &mut Shop, order: OrderId| {
         let buyer = Buyer { account: Some(AccountId(78)), ..fixture::guest_buyer("bob") };
-        let change =
-            BuyerChange { order, buyer, secret: Secret(8), reason: String::new(), by: Some(AccountId(5)) };
+        let change = BuyerChange {
+            order,
+            buyer,
+            secret: Secret(8),
+            reason: String::new(),
+            by: Some(AccountId(5)),
+            kind: None,
+        };
         shop.apply(Command::ChangeBuyer(change)).unwrap();
         assert_eq!([own(shop, ANN, order), own(shop, AccountId(78), order)].concat(), []);
     };

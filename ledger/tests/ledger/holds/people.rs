@@ -157,7 +157,8 @@ fn erasing_any_order_erases_its_buyer_from_the_whole_purchase() {
         let given = exchange(&mut ledger, first, 1, 5);
         let buyer = guest_buyer("ann+friend");
         let secret = secret_for("friend");
-        let change = BuyerChange { order: given, buyer, secret, reason: String::new(), by: Some(ACCOUNT) };
+        let change =
+            BuyerChange { order: given, buyer, secret, reason: String::new(), by: Some(ACCOUNT), kind: None };
         ledger.apply_command(Command::ChangeBuyer(change)).unwrap();
 
         let ids = [first, second, third, unpaid, given];
@@ -226,7 +227,7 @@ fn an_erased_buyers_count_ends_with_the_sale_even_if_the_order_has_a_new_buyer()
         ledger.apply_command(Command::Anonymise { orders: vec![first], account: None, erasure }).unwrap();
         let buyer = guest_buyer("bob");
         let secret = secret_for("bob");
-        let change = BuyerChange { order: first, buyer, secret, reason: String::new(), by };
+        let change = BuyerChange { order: first, buyer, secret, reason: String::new(), by, kind: None };
         ledger.apply_command(Command::ChangeBuyer(change)).unwrap();
         let second = exchange(&mut ledger, first, 0, 2);
         assert_eq!(complete_deferred(&mut ledger), 2);

@@ -208,7 +208,8 @@ impl Market {
         let (person, alias) = self.pick_person();
         let is_known = self.rng.bool();
         let buyer = if is_known { alias } else { self.stranger() };
-        let change = BuyerChange { order, buyer, secret: SECRET, reason: String::new(), by: None };
+        let change =
+            BuyerChange { order, buyer, secret: SECRET, reason: String::new(), by: None, kind: None };
         self.apply(Command::CorrectBuyer(change))?;
         self.buyers.get_mut(&order)?.extend(is_known.then_some(person));
         Some(())

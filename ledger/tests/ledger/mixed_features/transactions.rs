@@ -11,7 +11,7 @@ use super::{
 use crate::fixture::NEWEST_LEVEL;
 
 /// Clusters run at this level until their last node is upgraded.
-const RELEASED_LEVEL: Level = Level(21);
+const RELEASED_LEVEL: Level = Level(22);
 const STEPS: usize = 90;
 
 const TRANSACTION_ACTIONS: &[(u32, Action)] = &[

@@ -27,7 +27,7 @@ fn book() -> (TestLedger, OrderId) {
 fn change_to(order: OrderId, name: &str) -> BuyerChange {
     let buyer = fixture::guest_buyer(name);
     let secret = fixture::secret_for(name);
-    BuyerChange { order, buyer, secret, reason: String::new(), by: None }
+    BuyerChange { order, buyer, secret, reason: String::new(), by: None, kind: None }
 }
 
 #[test]

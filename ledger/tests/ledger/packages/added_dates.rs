@@ -90,7 +90,8 @@ fn a_reservation_does_not_outlast_its_subscribers_name() {
     shop.take_added_date(first, false).unwrap();
     assert_eq!(shop.seat_letters(ADDED), "hh...");
     let buyer = fixture::guest_buyer("bob");
-    let change = BuyerChange { order: first, buyer, secret: Secret(8), reason: String::new(), by: None };
+    let change =
+        BuyerChange { order: first, buyer, secret: Secret(8), reason: String::new(), by: None, kind: None };
     shop.apply(Command::ChangeBuyer(change)).unwrap();
     assert_eq!(shop.seat_letters(ADDED), "kk...");
 }

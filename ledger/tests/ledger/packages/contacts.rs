@@ -61,8 +61,14 @@ fn a_handover_clears_the_details_and_a_corrected_name_keeps_them() {
     let renamed = Buyer { name: "Anne".to_owned(), ..fixture::guest_buyer("ann") };
     for (secret, buyer, phone) in [(8, renamed, "1"), (9, fixture::guest_buyer("bob"), "")] {
         let by = Some(AccountId(7));
-        let change =
-            BuyerChange { order: orders[0], buyer, secret: Secret(secret), reason: String::new(), by };
+        let change = BuyerChange {
+            order: orders[0],
+            buyer,
+            secret: Secret(secret),
+            reason: String::new(),
+            by,
+            kind: None,
+        };
         shop.apply(Command::ChangeBuyer(change)).unwrap();
         assert_eq!(phones(&shop, &orders), [phone; 3]);
         assert_eq!(renewal_phones(&shop), [phone]);

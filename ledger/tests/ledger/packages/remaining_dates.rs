@@ -128,7 +128,8 @@ fn an_exchanged_date_with_another_buyer_gets_its_own_email() {
     let orders = shop.buy_set(SERIES, request(&[0], &[0])).orders;
     let order = shop.exchange(orders[0], seat_request(6, 2));
     let buyer = fixture::guest_buyer("bob");
-    let change = BuyerChange { order, buyer, secret: Secret(8), reason: String::new(), by: Some(STAFF) };
+    let change =
+        BuyerChange { order, buyer, secret: Secret(8), reason: String::new(), by: Some(STAFF), kind: None };
     shop.apply(Command::ChangeBuyer(change)).unwrap();
     assert_eq!(refund(&mut shop, order), 5_000);
     let addressed: Vec<OrderId> =

@@ -65,6 +65,7 @@ fn a_renewal_follows_a_late_subscription_its_buyer_and_its_cancellation() {
         secret: Secret(8),
         reason: String::new(),
         by: None,
+        kind: None,
     };
     shop.apply(Command::ChangeBuyer(change)).unwrap();
     let new = shop.renewals().remove(0);

@@ -253,6 +253,7 @@ fn a_barcode_stands_for_the_tickets_that_the_subscriber_still_has() {
         secret: Secret(8),
         reason: String::new(),
         by: Some(AccountId(9)),
+        kind: None,
     };
     shop.apply(Command::ChangeBuyer(change)).unwrap();
     assert_eq!(denials(&shop, &barcode)[2], Some(Denial::Forged));

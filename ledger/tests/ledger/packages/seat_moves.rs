@@ -136,6 +136,7 @@ fn a_new_buyer_of_a_moved_date_gets_all_dates_and_the_renewal() {
         secret: Secret(8),
         reason: String::new(),
         by: Some(STAFF),
+        kind: None,
     };
     shop.apply(Command::ChangeBuyer(change)).unwrap();
     assert!(orders.iter().all(|old| shop.order(shop.successor(*old)).buyer == buyer));

@@ -184,7 +184,8 @@ fn marketing_consent_ends_with_a_withdrawal_an_erasure_or_another_email_address(
     let renamed = Buyer { name: "Cydney".to_owned(), ..guest_buyer("cyd") };
     for (buyer, expected) in [(renamed, granted), (guest_buyer("eve"), None)] {
         let secret = secret_for(&buyer.name);
-        let change = BuyerChange { order: changed, buyer, secret, reason: String::new(), by: None };
+        let change =
+            BuyerChange { order: changed, buyer, secret, reason: String::new(), by: None, kind: None };
         ledger.apply_command(Command::ChangeBuyer(change)).unwrap();
         assert_eq!(choice(&ledger, changed), expected);
     }
@@ -204,7 +205,7 @@ fn retention_visits_an_order_again_after_a_buyer_change() {
     assert_eq!(retained(&ledger), 0);
     let buyer = guest_buyer("vito");
     let secret = secret_for("vito");
-    let change = BuyerChange { order, buyer, secret, reason: String::new(), by: None };
+    let change = BuyerChange { order, buyer, secret, reason: String::new(), by: None, kind: None };
     ledger.apply_command(Command::ChangeBuyer(change)).unwrap();
     assert!(!erase(&mut ledger, order, BUYER, 0), "the request was for the previous buyer");
     assert_eq!(retained(&ledger), 1);
@@ -221,6 +222,7 @@ fn an_invoice_is_erased_once_it_is_paid_and_its_legal_period_has_ended() {
         secret: secret_for("ulla"),
         seller: String::new(),
         options: None,
+        has_marketing_consent: false,
     };
     let tender = Tender::Invoice { to: "ulla".to_owned() };
     let till_transaction = TillTransaction { sale: Some(sale), back: None, tender, expected: None };

@@ -75,6 +75,7 @@ fn order_with_a_changed_buyer_is_not_restored_twice() {
             secret: fixture::secret_for(who),
             reason: String::new(),
             by: None,
+            kind: None,
         };
         right.apply_command(Command::ChangeBuyer(change)).unwrap();
         assert_eq!(read_order(&right, ann.id).secret, fixture::secret_for(who));

@@ -110,7 +110,7 @@ fn new_ticket_codes_supersede_every_lost_one() {
         stage.apply_command(Command::AcceptTicket { ticket, serial, holder: to, secret }).unwrap();
         let buyer = fixture::guest_buyer("cy");
         let secret = fixture::secret_for("cy");
-        let change = BuyerChange { order, buyer, secret, reason: String::new(), by: None };
+        let change = BuyerChange { order, buyer, secret, reason: String::new(), by: None, kind: None };
         stage.apply_command(Command::ChangeBuyer(change)).unwrap();
 
         let tickets = stage.read(|reader| reader.order(order)).unwrap().unwrap().tickets;

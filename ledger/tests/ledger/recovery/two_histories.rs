@@ -212,6 +212,7 @@ fn a_till_accepts_cards_while_online_sales_are_paused() {
             secret: Secret(8),
             seller: String::new(),
             options: None,
+            has_marketing_consent: false,
         };
         let exchange = BasketTransaction::Exchange(Box::new(sale), whole(earlier), vec![code("GIFT")]);
         for till_transaction in [BasketTransaction::Sale(basket), exchange] {

@@ -224,6 +224,7 @@ impl TranscriptRunner {
                 secret: fixture::secret_for(word(1)),
                 reason: "mistyped".to_owned(),
                 by: Some(AccountId(9)),
+                kind: None,
             }),
             "refund" => {
                 let order = self.parse_order_id(word(0));

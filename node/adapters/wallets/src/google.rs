@@ -188,7 +188,7 @@ impl GoogleWalletClient {
         let place = [("section", &pass.section), ("row", &pass.row), ("seat", &pass.seat)].into_iter();
         let place = place
             .filter_map(|(key, part)| Some((key, localized_string(&pass.language, &part.as_ref()?.value))));
-        let notes = std::iter::once(&pass.status).chain(&pass.notes);
+        let notes = std::iter::once(&pass.status).chain(&pass.attendee).chain(&pass.notes);
         let notes = notes.map(|note| json!({"header": note.label, "body": note.value}));
         let mut object = json!({
             "id": self.resource_id(&pass.id),

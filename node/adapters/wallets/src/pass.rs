@@ -4,7 +4,7 @@ use jiff::ZonedDateTime;
 use ring::digest::{SHA256, digest};
 use serde::Serialize;
 
-/// A snapshot of a ticket. It contains no personal names.
+/// A snapshot of a ticket. Its only personal name is the [attendee's](Self::attendee).
 #[derive(Clone, Serialize)]
 pub struct Pass {
     /// Stable id across updates, made of ASCII alphanumerics, `_` and `-`.
@@ -23,6 +23,9 @@ pub struct Pass {
     pub row: Option<PassField>,
     /// The seat. `None` for general admission.
     pub seat: Option<PassField>,
+    /// The attendee's name, which precedes the notes. `None` is left out of the fingerprint.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub attendee: Option<PassField>,
     /// Fields on the back of the pass.
     pub notes: Vec<PassField>,
     /// Label of the start time.

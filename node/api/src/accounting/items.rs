@@ -30,9 +30,9 @@ struct DonationEntryBody {
     date: String,
     /// Time of the journal entry.
     posted_at: String,
-    /// The buyer's current name; may be empty.
+    /// The name of the buyer, or of the former buyer if the order was handed over; may be empty.
     donor: String,
-    /// The buyer's current e-mail address; may be empty.
+    /// That person's e-mail address; may be empty.
     donor_email: String,
     /// The name of the appeal when the donation was made.
     cause: String,

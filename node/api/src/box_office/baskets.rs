@@ -46,8 +46,8 @@ pub(super) struct TillCardExchangeForm {
 #[derive(Debug, Default, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub(super) struct TillBasketSaleForm {
-    /// Tickets at their usual prices. Their `name`, `email`, `customer` and `contact` are ignored. A promo code must apply
-    /// to at least one.
+    /// Tickets at their usual prices. Their `name`, `email`, `customer`, `contact` and `marketing_consent` are ignored.
+    /// A promo code must apply to at least one.
     #[serde(default)]
     tickets: Vec<SaleForm>,
     /// Complete sets of packages.
@@ -63,6 +63,10 @@ pub(super) struct TillBasketSaleForm {
     name: Option<String>,
     /// E-mail address that receives the tickets.
     email: Option<String>,
+    /// Whether the customer agreed to marketing e-mail from the seller. It is ignored if the booking gets no e-mail
+    /// address. False does not withdraw earlier consent.
+    #[serde(default)]
+    marketing_consent: bool,
     /// A known customer, as a search returned them. They provide an omitted `name` and `email`, except for a payment link.
     pub(super) customer: Option<String>,
     /// The details to store. They need a `customer`, a name, an e-mail address, a reservation or a renewal.
@@ -178,6 +182,7 @@ impl TillBasketSaleForm {
         basket.cards = paying_cards(clerk, &self.gift_cards)?;
         basket.buyer = till_buyer(self.name.as_deref(), self.email.as_deref(), *texts)?;
         basket.contact = self.contact.to_input()?;
+        basket.has_marketing_consent = self.marketing_consent;
         basket.seller = app.selling.seller_name();
         Ok(basket)
     }

@@ -13,6 +13,7 @@ use marquee_services::box_office::office_overview::{OfferedPerformance, OfficeOv
 use marquee_services::box_office::{clerk_offices, office_overview};
 use marquee_services::problem::Problem;
 use marquee_views::catalog::display_text::title_with_formats;
+use marquee_views::customers::consent::sender_name;
 use marquee_views::references::VenueReference;
 use serde::Serialize;
 use utoipa::ToSchema;
@@ -83,6 +84,8 @@ struct OfficePerformance {
     id: PerformanceId,
     /// Title of the event.
     title: String,
+    /// The name of the organization that a customer's marketing consent is for.
+    seller_name: String,
     /// The hall's name.
     hall: String,
     starts_at: String,
@@ -91,6 +94,8 @@ struct OfficePerformance {
     /// The time after which the door rejects tickets. Omitted if admission closes after the performance's end, as by default.
     #[serde(skip_serializing_if = "Option::is_none")]
     admission_closes_at: Option<String>,
+    /// The time at which a scanner must delete the performance's names: the default closing time, or a later last entry.
+    names_expire_at: String,
     /// Whether the performance is cancelled.
     is_cancelled: bool,
     #[schema(value_type = String)]
@@ -240,10 +245,12 @@ async fn list_office_performances(
         items.push(OfficePerformance {
             id: performance.id,
             title: title_with_formats(texts, &details),
+            seller_name: sender_name(context.selling(), texts, performance.id, &details.event.facts.title),
             hall: details.hall.name.clone(),
             starts_at: format_timestamp(performance.schedule.starts_at_ms),
             ends_at: performance.schedule.known_end_ms().map(format_timestamp),
             admission_closes_at: (!admission.has_default_closing).then(|| format_timestamp(closes_at_ms)),
+            names_expire_at: format_timestamp(closes_at_ms.max(performance.schedule.ticket_expiry_ms())),
             is_cancelled: performance.status == PerformanceStatus::Cancelled,
             currency: sale.currency,
             currency_digits: marquee_texts::currency::decimal_places(sale.currency.code()),

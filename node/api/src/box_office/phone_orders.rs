@@ -12,7 +12,7 @@ use marquee_ledger::{HoldId, PackageId, PerformanceId, RenewalId};
 use marquee_services::RequestContext;
 use marquee_services::box_office::office_overview::MINUTES_MAX;
 use marquee_services::box_office::phone_orders;
-use marquee_services::box_office::phone_orders::BasketLinkRequest;
+use marquee_services::box_office::phone_orders::{BasketLinkRequest, ReservationLinkRequest};
 use marquee_services::box_office::reservations::ReservedSeats;
 use marquee_services::problem::Problem;
 use marquee_texts::Texts;
@@ -41,6 +41,10 @@ pub(super) fn router(app: &App) -> Routes {
 struct PaymentLinkForm {
     /// The customer's e-mail address. Changing it revokes the previous link.
     email: String,
+    /// Whether the customer agreed to marketing e-mail from the seller. The booking gets the consent if it is made with
+    /// this e-mail address. False keeps the consent of an earlier link to the same e-mail address.
+    #[serde(default)]
+    marketing_consent: bool,
     /// The time to pay. Defaults to one day. The link expires earlier if the reservation does.
     expires_in_minutes: Option<u32>,
 }
@@ -155,11 +159,14 @@ async fn send_payment_link(
     key: IdempotencyKey,
     Json(form): Json<PaymentLinkForm>,
 ) -> Result<axum::Json<PaymentLinkBody>, Problem> {
-    let minutes = validate_minutes(form.expires_in_minutes);
-    let email = form.email.trim();
-    let secret = guest_tokens::new_secret(&key);
+    let request = ReservationLinkRequest {
+        email: form.email.trim().to_owned(),
+        has_marketing_consent: form.marketing_consent,
+        minutes: validate_minutes(form.expires_in_minutes),
+        secret: guest_tokens::new_secret(&key),
+    };
     let (order, is_queued) =
-        phone_orders::send_payment_link(&context, key.key(), id, email, minutes, secret, texts.tag()).await?;
+        phone_orders::send_payment_link(&context, key.key(), id, request, texts.tag()).await?;
     Ok(axum::Json(PaymentLinkBody::new(&app, id, &order, is_queued)))
 }
 

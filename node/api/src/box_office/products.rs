@@ -17,6 +17,7 @@ use marquee_services::problem::Problem;
 use marquee_texts::Texts;
 use marquee_views::catalog::display_text::format_seat_with_kind;
 use marquee_views::customers::bodies::ContactBody;
+use marquee_views::customers::consent::sender_name;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
@@ -62,6 +63,8 @@ struct TillCardProduct {
     #[schema(value_type = String)]
     id: PerformanceId,
     name: String,
+    /// The name of the organization that a customer's marketing consent is for.
+    seller_name: String,
     #[schema(value_type = String)]
     currency: Currency,
     /// The lowest amount.
@@ -193,6 +196,7 @@ async fn list_till_products(at: TillContext) -> Result<axum::Json<TillProducts>,
         cards.push(TillCardProduct {
             id,
             name: product.name.clone(),
+            seller_name: sender_name(&at.app.selling, at.texts, id, &product.name),
             currency: product.currency,
             min,
             max,

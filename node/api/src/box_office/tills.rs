@@ -203,8 +203,8 @@ struct TransactionForm {
     /// Takes the place of `sale` and `return`. The response is its last receipt.
     basket: Option<TillBasketForm>,
     /// Whether the sale replaces the returned tickets, one for one and for the same buyer. Only the difference is then
-    /// charged or refunded, even for a booking that was paid online. The sale's `name`, `email`, `customer` and `contact`
-    /// are ignored.
+    /// charged or refunded, even for a booking that was paid online. The sale's `name`, `email`, `customer`, `contact`
+    /// and `marketing_consent` are ignored.
     #[serde(default)]
     is_exchange: bool,
     tender: TenderType,
@@ -238,6 +238,10 @@ pub(super) struct SaleForm {
     name: Option<String>,
     /// E-mail address that receives the tickets and any rescheduling notice.
     email: Option<String>,
+    /// Whether the customer agreed to marketing e-mail from the seller. It is ignored if the booking gets no e-mail
+    /// address. False does not withdraw earlier consent.
+    #[serde(default)]
+    marketing_consent: bool,
     /// A known customer, as a search at the venue's own box office returned them. They provide an omitted `name` and
     /// `email`. A guest organization's sale gets nothing else of them.
     customer: Option<String>,
@@ -307,6 +311,7 @@ impl SaleForm {
             secret: guest_tokens::new_secret(key),
             seller: app.selling.seller_name(),
             options: sale_options(self.promo_code.as_deref(), &self.add_ons, self.donation)?,
+            has_marketing_consent: self.marketing_consent,
         })
     }
 }

@@ -83,8 +83,8 @@ pub(crate) fn describe_added_fields(document: &mut Value) {
     schemas["EventForm"]["properties"][NOTE_FIELD] = json!({
         "type": ["string", "null"],
         "description": format!(
-            "Plain text of at most {VISITOR_NOTE_CHARS_MAX} characters for confirmations, tickets and reminders. It is \
-             public. In an update, omit it to keep the current note, or send an empty string to remove it."
+            "Plain text of at most {VISITOR_NOTE_CHARS_MAX} characters for confirmations, tickets and reminders. Only the \
+             seller and ticket holders get it. In an update, omit it to keep the current note, or send an empty string to remove it."
         ),
     });
 }

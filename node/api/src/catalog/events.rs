@@ -72,7 +72,8 @@ pub(crate) struct EventBody {
     /// The event's editable fields.
     #[serde(flatten)]
     fields: EventForm,
-    /// Plain text for confirmations, tickets and reminders. Omitted if there is none.
+    /// Plain text for confirmations, tickets and reminders. Only the seller gets it, and never in a public list. Omitted
+    /// if there is none.
     #[serde(skip_serializing_if = "Option::is_none")]
     visitor_note: Option<String>,
     /// The rules for names and transfers. Omitted if the event asks for no names and allows transfers.
@@ -168,11 +169,12 @@ enum EventListCursor {
 }
 
 impl EventBody {
+    /// Returns the public fields.
     fn new(app: &App, index: &CatalogIndex, event: &Event, next: Option<&Performance>, now_ms: u64) -> Self {
         Self {
             id: event.id.to_string(),
             fields: EventForm::from_event(event),
-            visitor_note: index.visitor_note(event.id).map(str::to_owned),
+            visitor_note: None,
             ticket_policy: Some(index.ticket_policy(event.id))
                 .filter(|policy| !policy.is_default())
                 .map(Into::into),
@@ -196,8 +198,8 @@ impl EventBody {
         if body.draft.is_none() || own.0 { Ok(body) } else { Err(Problem::new(kinds::UNKNOWN_EVENT)) }
     }
 
-    /// Loads an event or draft with its next performance. An event of another kind than `kind` is reported as
-    /// unknown.
+    /// Loads an event or draft for its seller, with its next performance. An event of another kind than `kind` is
+    /// reported as unknown.
     pub(crate) fn load(app: &App, id: EventId, kind: Option<EventKind>) -> Result<Self, Problem> {
         let copy = app.replica.catalog_cache();
         if !copy.may_contain(id.0) {
@@ -207,7 +209,23 @@ impl EventBody {
         let event = index.event_or_draft(id).filter(|event| kind.is_none_or(|kind| event.facts.kind == kind));
         let event = event.ok_or_else(|| Problem::new(kinds::UNKNOWN_EVENT))?;
         let now_ms = app.now_ms();
-        Ok(Self::new(app, &index, event, index.next_performance(id, now_ms).map(|next| &**next), now_ms))
+        let body =
+            Self::new(app, &index, event, index.next_performance(id, now_ms).map(|next| &**next), now_ms);
+        Ok(Self { visitor_note: index.visitor_note(id).map(str::to_owned), ..body })
+    }
+
+    /// Responds on a public route. Only the seller gets the note for visitors, and no cache may store it.
+    fn into_public_response(
+        mut self,
+        app: &App,
+        id: EventId,
+        own: DraftAccess,
+        has: &IfNoneMatch,
+        request: Request,
+    ) -> Result<Response, Problem> {
+        self.visitor_note = self.visitor_note.filter(|_note| may_view(app, id, request));
+        let private = DraftAccess(own.0 || self.visitor_note.is_some());
+        versioned_response(has, self.version, &self).map(|answer| private.prevent_caching(answer))
     }
 }
 
@@ -230,6 +248,13 @@ impl NextPerformance {
             ),
         })
     }
+}
+
+/// Returns whether the request comes from a member of the event's organization or an operator.
+fn may_view(app: &App, id: EventId, request: Request) -> bool {
+    Caller::authenticate(&mut request.into_parts().0, app)
+        .and_then(|caller| app.authorize(&caller, Permission::View, Resource::Event(id)))
+        .is_ok()
 }
 
 /// Returns a page of events that match the query.
@@ -336,9 +361,9 @@ async fn read_event(
     Id(id): Id<EventId>,
     own: DraftAccess,
     has: IfNoneMatch,
+    request: Request,
 ) -> Result<Response, Problem> {
-    let body = EventBody::load_visible(&app, id, None, own)?;
-    versioned_response(&has, body.version, &body).map(|answer| own.prevent_caching(answer))
+    EventBody::load_visible(&app, id, None, own)?.into_public_response(&app, id, own, &has, request)
 }
 
 /// Get event details
@@ -353,8 +378,9 @@ async fn read_event_details(
     id: Id<EventId>,
     own: DraftAccess,
     has: IfNoneMatch,
+    request: Request,
 ) -> Result<Response, Problem> {
-    read_event(app, id, own, has).await
+    read_event(app, id, own, has, request).await
 }
 
 /// Get a movie
@@ -367,9 +393,10 @@ async fn read_movie(
     Id(id): Id<EventId>,
     own: DraftAccess,
     has: IfNoneMatch,
+    request: Request,
 ) -> Result<Response, Problem> {
-    let body = EventBody::load_visible(&app, id, Some(EventKind::Movie), own)?;
-    versioned_response(&has, body.version, &body).map(|answer| own.prevent_caching(answer))
+    EventBody::load_visible(&app, id, Some(EventKind::Movie), own)?
+        .into_public_response(&app, id, own, &has, request)
 }
 
 /// Get movie details
@@ -384,8 +411,9 @@ async fn read_movie_details(
     id: Id<EventId>,
     own: DraftAccess,
     has: IfNoneMatch,
+    request: Request,
 ) -> Result<Response, Problem> {
-    read_movie(app, id, own, has).await
+    read_movie(app, id, own, has, request).await
 }
 
 /// List an event's performances
@@ -410,10 +438,7 @@ async fn list_event_performances(
     let from = parse_time_param("from", &query.from)?;
     let to = parse_time_param("to", &query.to)?;
     let wants_planned = query.include_drafts == Some(true);
-    let with_planned = wants_planned
-        && Caller::authenticate(&mut request.into_parts().0, &app)
-            .and_then(|caller| app.authorize(&caller, Permission::View, Resource::Event(id)))
-            .is_ok();
+    let with_planned = wants_planned && may_view(&app, id, request);
     // A cache must not give a member the list that a guest got.
     let own = DraftAccess(own.0 || wants_planned);
     let found =

@@ -64,14 +64,16 @@ pub(super) fn parameter_constraint(path: &str, name: &str) -> Option<Value> {
         "performance_id" if path.starts_with("/v1/offices/") => prefixed_id(PerformanceId::PREFIX),
         "venue_id" if path.contains("/promo-codes/") => prefixed_id(VenueId::PREFIX),
         "q" if is_orders => json!({"maxLength": seller_list::SEARCH_CHARS_MAX}),
-        "event_id" if is_orders || is(&routes::CUSTOMERS) => prefixed_id(EventId::PREFIX),
+        "event_id" if is_orders || is(&routes::CUSTOMERS) || is(&routes::PEOPLE) => {
+            prefixed_id(EventId::PREFIX)
+        }
         "venue_id" if is_orders || is(&routes::TERMS_UPDATES) => prefixed_id(VenueId::PREFIX),
         "status" if is_orders => one_of(seller_list::STATUSES.map(order_status_name)),
         "channel" if is_orders => one_of(seller_list::channel_names()),
         "from" | "to" if is_orders => json!({"format": "date"}),
         "list" => non_blank_line(LIST_NAME_CHARS_MAX),
         "gate" => optional_line(NAME_CHARS_MAX),
-        "package_id" if is(&routes::CUSTOMERS) => {
+        "package_id" if is(&routes::CUSTOMERS) || is(&routes::PEOPLE) => {
             matching_pattern(&format!("(any|{}{ID_SUFFIX_PATTERN})", PackageId::PREFIX), "any")
         }
         "package_id" => prefixed_id(PackageId::PREFIX),

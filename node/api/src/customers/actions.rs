@@ -6,6 +6,7 @@ use marquee_http::routing::Routes;
 use marquee_http::{App, api_handler, routes};
 use marquee_ledger::OrderId;
 use marquee_services::RequestContext;
+use marquee_services::box_office::customer_picks::format_pick;
 use marquee_services::customers::actions;
 use marquee_services::customers::actions::{EmailConfirmation, ErasureReview, MERGE_FIELDS};
 use marquee_services::problem::{Problem, kinds};
@@ -30,8 +31,8 @@ pub(super) fn router(app: &App) -> Routes {
 struct CustomerMergeForm {
     /// The other customer, named like the path's `id`.
     customer: String,
-    /// The fields in which the other customer's values win: `name`, `email`, `phone`, `address` or `note`. Their values
-    /// also fill the empty fields.
+    /// The fields in which the other customer's values win: `name`, `email` or `address`. Their values also fill the
+    /// empty fields. Phone numbers and notes are joined, and `phone` or `note` puts the other customer's first.
     #[serde(default)]
     take: Vec<String>,
 }
@@ -83,6 +84,24 @@ struct CustomerErasureReview {
     reservations: Vec<String>,
     /// The other names on records with the customer's e-mail address. Those records stay, unless you merge them first.
     other_names: Vec<String>,
+    /// The other customers with the same name, and the same phone number or postal address. They stay, unless you first
+    /// pass each as `customer` to a merge.
+    duplicates: Vec<String>,
+    /// Ids of the tickets that others transferred or offered to the customer. They stay valid.
+    received_tickets: Vec<String>,
+    /// Ids of the bookings that were handed over, and lose the customer as their donor.
+    donations: Vec<String>,
+    /// Ids of the support conversations. They are deleted.
+    conversations: Vec<String>,
+    /// Ids of the performances whose waiting lists the customer leaves.
+    waitlists: Vec<String>,
+    /// The number of wallet passes. They are no longer updated on Apple devices.
+    wallet_passes: usize,
+    /// The other names on received tickets and conversations with the customer's e-mail address. Those records stay.
+    shared_names: Vec<String>,
+    /// The number of tickets, conversations and waiting list entries without a name that stay, because several people
+    /// share the e-mail address.
+    shared_records: usize,
     /// The data that is erased later: `contact`, `invoice_recipient` or `ticket_count`.
     retained: Vec<&'static str>,
     /// Whether the caller is limited to some venues, so that the customer may remain at others.
@@ -117,8 +136,9 @@ struct ErasedRenewal {
 
 /// Merge two customers
 ///
-/// For owners and managers. The customer gets the other's bookings, renewals, reservations and e-mail addresses. Nothing
-/// is sent, and each booking keeps its e-mail address. A merge cannot be undone.
+/// For owners and managers. The customer gets the other's bookings, renewals, reservations, e-mail addresses, phone numbers
+/// and note. Buyers and attendees with the rejected name get the chosen one. Nothing is sent, and each booking keeps its
+/// e-mail address. A merge cannot be undone. It fails with `customer-conflict` if the joined note would be too long.
 #[utoipa::path(
     post, operation_id = "merge_customers", path = routes::CUSTOMER_MERGE.path, tag = "organizing",
     params(("id" = String, Path, description = "One of the customer's bookings, or a package's id, a dot and a renewal's id")),
@@ -175,9 +195,11 @@ async fn review_erasure(
     path: CustomerReference,
     context: RequestContext,
 ) -> Result<axum::Json<CustomerErasureReview>, Problem> {
-    let ErasureReview { customer, version, upcoming, retained, .. } =
+    let ErasureReview { customer, data, shared, duplicates, version, upcoming, retained } =
         actions::review_erasure(&context, path.record).await?;
-    let bookings = customer.records.history.orders.iter().map(|order| ErasedBooking {
+    let listed = &customer.records.history.orders;
+    let attempts = data.orders.iter().filter(|order| order.is_unpaid_attempt() && !listed.contains(order));
+    let bookings = listed.iter().chain(attempts).map(|order| ErasedBooking {
         id: order.id,
         name: order.buyer.name.clone(),
         paid_by_other: customer.is_paid_by_other(order.id),
@@ -196,6 +218,22 @@ async fn review_erasure(
         renewals: renewals.collect(),
         reservations: customer.reservations().map(|(_performance, id)| id.to_string()).collect(),
         other_names: customer.other_names().map(|other| other.1.clone()).collect(),
+        duplicates: duplicates.iter().map(|found| format_pick(found.customer)).collect(),
+        received_tickets: data
+            .received_tickets
+            .iter()
+            .map(|held| held.order.id.ticket(held.index).to_string())
+            .collect(),
+        donations: data.donations.iter().map(|donor| donor.order.to_string()).collect(),
+        conversations: data.conversations.iter().map(|thread| thread.conversation.id.to_string()).collect(),
+        waitlists: data
+            .waitlist_entries
+            .iter()
+            .map(|(performance, _entry)| performance.to_string())
+            .collect(),
+        wallet_passes: data.wallet_passes.len(),
+        shared_names: shared.names.into_iter().collect(),
+        shared_records: shared.unnamed,
         retained: retained.names(),
         limited_to_venues: customer.is_limited_to_venues(),
     }))
@@ -203,8 +241,9 @@ async fn review_erasure(
 
 /// Erase a customer
 ///
-/// For owners and managers. Deletes the customer's details, renewals and reservations, and removes their name and e-mail
-/// address from their bookings. Tickets stay valid. Invoices and open debts defer a part, as the review's `retained` states.
+/// For owners and managers. Deletes the customer's details, renewals, reservations, conversations and waiting list entries,
+/// and removes their name and e-mail address from their bookings and received tickets. Tickets stay valid. Invoices and open
+/// debts defer a part, as the review's `retained` states.
 /// If a venue does not respond, the request fails with `result-incomplete` and changes nothing.
 #[utoipa::path(
     post, operation_id = "erase_customer", path = routes::CUSTOMER_ERASURE_POST.path, tag = "organizing",

@@ -8,8 +8,10 @@ use marquee_http::{App, api_handler, routes};
 use marquee_ledger::OrderId;
 use marquee_ledger::customers::contact::{ContactInput, MAX_ADDRESS_CHARS, MAX_NOTE_CHARS, MAX_PHONE_CHARS};
 use marquee_ledger::customers::contact_records::CustomerRecord;
+use marquee_ledger::customers::marketing::MarketingChoice;
 use marquee_services::RequestContext;
 use marquee_services::customers::actions::{CustomerEdit, NewEmail};
+use marquee_services::customers::consent::{EmailConsent, read_consents};
 use marquee_services::customers::contacts::CustomerProfile;
 use marquee_services::customers::{actions, contacts};
 use marquee_services::problem::Problem;
@@ -19,6 +21,7 @@ use marquee_views::customers::bodies::ContactBody;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
+use super::consent;
 use crate::constraints::constraints;
 
 pub(crate) fn router(app: &App) -> Routes {
@@ -27,6 +30,7 @@ pub(crate) fn router(app: &App) -> Routes {
         .api_route(&routes::BOOKING_CUSTOMER_PATCH, api_handler!(correct_customer))
         .api_route(&routes::RENEWAL_CUSTOMER_PATCH, api_handler!(correct_subscriber))
         .api_route(&routes::RENEWAL_CUSTOMER, api_handler!(read_subscriber))
+        .api_route(&routes::CUSTOMER_CONSENT_WITHDRAWAL, api_handler!(consent::withdraw_customer_consent))
         .merge(super::actions::router(app))
         .merge(super::export::router(app))
 }
@@ -45,6 +49,7 @@ pub(crate) struct ContactDetailsForm {
     /// The corrected name. It replaces the old one in the customer's bookings, renewals and reservations at once.
     name: Option<String>,
     /// A new e-mail address. It stays pending until its owner opens an e-mailed link and enters `pending_email.code`.
+    /// It is rejected if no booking or renewal would get it, and an account has the customer's bookings.
     email: Option<String>,
     /// The bookings that get `email`, each with the rest of its purchase. Defaults to the customer's purchases that have
     /// their name and no account. A request changes at most 100 at each venue, so a customer with more needs this field.
@@ -81,6 +86,21 @@ struct CustomerContact {
     /// Earlier e-mail addresses that bookings still have, and those of merged customers.
     other_emails: Vec<String>,
     pending_email: Option<PendingCustomerEmail>,
+    /// The marketing consent of each of the customer's e-mail addresses, starting with the current one.
+    consents: Vec<CustomerEmailConsent>,
+}
+
+/// The latest choice about marketing that was made with an e-mail address.
+#[derive(Debug, Serialize, ToSchema)]
+struct CustomerEmailConsent {
+    /// The e-mail address, in lowercase.
+    email: String,
+    /// Whether the organization may send marketing e-mail to it.
+    marketing_consent: bool,
+    /// Time at which the consent was given or withdrawn. Null without a choice, or if it was imported without a time.
+    marketing_consent_at: Option<String>,
+    /// The buyer who gave the consent, if that is another person with the same e-mail address.
+    granted_by: Option<String>,
 }
 
 /// An e-mail address that receives nothing but its confirmation link.
@@ -107,9 +127,21 @@ impl ContactDetailsForm {
     }
 }
 
+impl From<EmailConsent> for CustomerEmailConsent {
+    fn from(consent: EmailConsent) -> Self {
+        Self {
+            marketing_consent: consent.is_granted(),
+            marketing_consent_at: consent.choice.and_then(MarketingChoice::known_at_ms).map(format_timestamp),
+            email: consent.email,
+            granted_by: consent.granted_by,
+        }
+    }
+}
+
 impl CustomerContact {
-    fn new(customer: CustomerProfile, now_ms: u64) -> Self {
-        let pending_email = customer.pending_email(now_ms).map(|pending| PendingCustomerEmail {
+    async fn load(context: &RequestContext, mut customer: CustomerProfile) -> Self {
+        let consents = read_consents(context, &mut customer).await;
+        let pending_email = customer.pending_email(context.now_ms()).map(|pending| PendingCustomerEmail {
             email: pending.request.email.clone(),
             code: customer.grant.has(Permission::EditOrders).then(|| pending.request.code.clone()),
             expires_at: format_timestamp(pending.expires_at_ms),
@@ -120,6 +152,7 @@ impl CustomerContact {
             incomplete: !customer.gaps.is_empty(),
             other_emails: customer.other_emails(),
             pending_email,
+            consents: consents.into_iter().map(Into::into).collect(),
             name: customer.buyer.name,
             email: customer.buyer.email,
             customer_name: customer.name,
@@ -208,7 +241,7 @@ async fn read(
     record: CustomerRecord,
 ) -> Result<axum::Json<CustomerContact>, Problem> {
     let customer = contacts::load_customer(context, record, Permission::ViewOrders).await?;
-    Ok(axum::Json(CustomerContact::new(customer, context.now_ms())))
+    Ok(axum::Json(CustomerContact::load(context, customer).await))
 }
 
 async fn correct(
@@ -230,5 +263,5 @@ async fn correct(
         cancels_email: cancel_pending_email,
     };
     let customer = actions::edit_customer(context, idempotency.key(), record, edit).await?;
-    Ok(axum::Json(CustomerContact::new(customer, context.now_ms())))
+    Ok(axum::Json(CustomerContact::load(context, customer).await))
 }

@@ -21,6 +21,7 @@ pub(crate) fn router(app: &App) -> Routes {
     Routes::new(app)
         .api_route(&routes::CUSTOMERS, api_handler!(list_customers))
         .api_route(&routes::CONSENT_WITHDRAWALS, api_handler!(list_withdrawals))
+        .merge(super::people::router(app))
 }
 
 #[derive(Deserialize)]
@@ -40,7 +41,7 @@ struct CustomerBody {
     email: String,
     /// The name on the latest purchase.
     name: String,
-    /// Number of purchases, including canceled ones.
+    /// Number of purchases, including canceled ones. An exchange or a seat move is not a purchase.
     orders: u32,
     /// Number of valid tickets, including those transferred to others.
     tickets: u32,
@@ -104,7 +105,8 @@ struct CustomerListBody {
 ///
 /// Returns one item for each e-mail address that has bought from your organization, latest purchase first. A member who is
 /// limited to venues sees only the purchases there. Erased buyers are not listed. A customer must match all filters. If
-/// people share an e-mail address, `name` and `contact` are those of the latest buyer.
+/// people share an e-mail address, `name` and `contact` are those of the latest buyer. For one item per person, use
+/// `GET /v1/people`.
 #[utoipa::path(
     get, operation_id = "list_customers", path = routes::CUSTOMERS.path, tag = "organizing",
     params(

@@ -5,3 +5,4 @@ pub(crate) mod consent;
 pub(crate) mod contacts;
 pub mod export;
 pub mod list;
+mod people;

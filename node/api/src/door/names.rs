@@ -10,6 +10,7 @@ use marquee_services::door::names::NameBatch;
 use marquee_services::door::snapshot::{Door, DoorSnapshot};
 use marquee_services::door::tickets::TicketHolder;
 use marquee_services::problem::Problem;
+use marquee_views::catalog::display_text::format_seat_with_kind;
 use serde::Serialize;
 use utoipa::ToSchema;
 
@@ -46,13 +47,17 @@ pub(super) struct DoorGuest {
     tickets: Vec<DoorGuestTicket>,
 }
 
-/// A valid ticket of a guest.
+/// A valid ticket of a guest. Its ticket type, note, answers and add-ons are only in the encrypted entry.
 #[derive(Debug, Serialize, ToSchema)]
 struct DoorGuestTicket {
     #[schema(value_type = String)]
     id: TicketId,
-    #[serde(flatten)]
-    holder: TicketHolderInfo,
+    /// The attendee's name, or else the holder's; may be empty.
+    name: String,
+    /// Section, row and seat, and whether it is a wheelchair space or companion seat.
+    place: String,
+    /// Index of the price category, as used in the door manifest's `bars`.
+    category: u8,
 }
 
 /// Get encrypted ticket holder names for offline scanning
@@ -93,7 +98,9 @@ impl DoorGuest {
     pub(crate) fn list(door: &Door<'_>, batch: &NameBatch) -> Vec<Self> {
         let ticket = |holder: &TicketHolder| DoorGuestTicket {
             id: holder.ticket,
-            holder: TicketHolderInfo::new(&door.seating, holder, door.texts),
+            name: holder.name.clone(),
+            place: format_seat_with_kind(door.texts, &door.seating.map, holder.seat.place),
+            category: holder.seat.category,
         };
         let guests = batch.guests(door).into_iter().map(|guest| Self {
             number: guest.number.to_string(),

@@ -77,8 +77,11 @@ pub(crate) struct SheetImportResult {
     /// Present if cards of an earlier import differed from the file.
     #[serde(skip_serializing_if = "Option::is_none")]
     corrections: Option<CardImportCorrections>,
-    /// The number of cards or subscribers that are `new` or `imported`, and of void or used-up rows that are `skipped`.
+    /// The number of cards or subscribers that are `new` or `imported`, and of void or used-up rows and erased
+    /// subscribers that are `skipped`.
     counts: BTreeMap<String, usize>,
+    /// The first line of each subscriber who is skipped, because they were erased on request. Empty for cards.
+    erased_lines: Vec<usize>,
     /// The sum of the valid cards' balances. Empty for subscribers.
     amounts: Vec<OrderImportAmount>,
     /// The number of rows with an error.
@@ -224,7 +227,8 @@ impl SheetImportResult {
             values: file.values,
             undecided_rows: file.undecided_rows,
             unused_columns: file.unused_columns,
-            sample: file.sample,
+            sample: file.report.without_erased_people(file.sample),
+            erased_lines: file.report.erased_lines.iter().copied().collect(),
             corrections: None,
             counts: counts.into_iter().map(|(name, count)| (name.to_owned(), count)).collect(),
             amounts,

@@ -98,6 +98,8 @@ struct OrderImportResult {
     unlisted: Option<UnlistedTickets>,
     /// New orders that lose their e-mail address, because the organization's allowance is used up.
     over_allowance: usize,
+    /// The lines of the orders whose buyer was erased on request. They are imported without personal data.
+    erased_lines: Vec<usize>,
     /// The rows without errors.
     tickets: OrderImportCounts,
     /// The prices of the valid tickets, by currency.
@@ -108,8 +110,8 @@ struct OrderImportResult {
     error_count: usize,
     /// The first 1,000 errors. The pointer is a field name.
     errors: Vec<FieldError>,
-    /// Guesses and defaults that were applied. Notes without a line repeat `unused_columns`, `unlisted` and
-    /// `over_allowance`.
+    /// Guesses and defaults that were applied. Notes without a line repeat `unused_columns`, `unlisted`,
+    /// `over_allowance` and `erased_lines`.
     notes: Vec<FieldError>,
 }
 
@@ -182,9 +184,10 @@ async fn import_orders(
         values: file.values.clone(),
         undecided_rows: file.undecided_rows,
         unused_columns: file.unused_columns.clone(),
-        sample: file.sample.clone(),
+        sample: report.without_erased_people(file.sample.clone()),
         unlisted: progress.unlisted,
         over_allowance: progress.over_allowance,
+        erased_lines: report.erased_lines.iter().copied().collect(),
         tickets: report.tickets,
         amounts: amounts.collect(),
         not_emailed: progress.not_emailed,
@@ -249,6 +252,11 @@ fn warnings(progress: &ImportProgress) -> Vec<FieldError> {
             "email",
             progress.over_allowance,
             "orders beyond your allowance are imported without an e-mail address: ask the operator to raise it",
+        ),
+        (
+            "name",
+            progress.report.erased_lines.len(),
+            "the rows of erased people are imported without personal data",
         ),
     ])
 }

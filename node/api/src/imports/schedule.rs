@@ -8,7 +8,7 @@ use marquee_cluster::blocking::run_in_place;
 use marquee_config::Settings;
 use marquee_formats::file_format::{ImportFormat, ImportParams};
 use marquee_formats::import::{
-    CheckedImport, Diagnostic, Encoding, ImportField, ImportInput, UPLOAD_BYTES_MAX,
+    CheckedImport, Diagnostic, Encoding, EncodingHints, ImportField, ImportInput, UPLOAD_BYTES_MAX,
 };
 use marquee_formats::jsonld::parse_terms;
 use marquee_http::catalog::hall_body::run_blocking;
@@ -234,7 +234,9 @@ fn check_file(app: &App, grant: &Grant, query: &ImportQuery, file: &[u8]) -> Res
     let encoding = query.encoding.as_deref().map(str::parse::<Encoding>).transpose();
     let encoding = encoding.map_err(|error| invalid_parameter("encoding", &error.to_string()))?;
     let params = query.params()?;
-    let input = ImportInput::from_upload("the file", file, format, encoding)
+    let country = app.replica.catalog_cache().read().seller_country(grant.organization);
+    let hints = EncodingHints { chosen: encoding, country: &country };
+    let input = ImportInput::from_upload("the file", file, format, hints)
         .map_err(|error| Problem::invalid("", &error.to_string()))?;
     let writer = CatalogWriter::for_grant(&app.replica, grant);
     let settings = app.settings();

@@ -11,7 +11,7 @@ use marquee_services::problem::{Problem, kinds};
 use marquee_services::{RequestContext, packages};
 use serde::Deserialize;
 
-use super::orders::sheet_options;
+use super::orders::{counted_notes, sheet_options};
 use crate::gift_cards::imports::SheetImportResult;
 
 pub(crate) fn router(app: &App) -> Routes {
@@ -41,6 +41,7 @@ struct SubscriberImportQuery {
 ///
 /// Takes a CSV or `.xlsx` file with one row per seat, and keeps those seats until the series' renewal deadline.
 /// Importing a subscriber again creates no duplicate. A seat that is already sold becomes a conflict of its renewal.
+/// People who were erased on request are skipped, and listed in `erased_lines`.
 #[utoipa::path(
     post, operation_id = "import_subscribers", path = routes::SUBSCRIBER_IMPORTS.path, tag = "organizing",
     params(("id" = String, Path, description = "The series"), SubscriberImportQuery),
@@ -74,5 +75,7 @@ async fn import_subscribers(
         ..ImportOptions::default()
     };
     file.report = import_subscriber_file(&context, id, found, file.report, options).await?;
+    let erased = file.report.erased_lines.len();
+    file.notes.extend(counted_notes(&[("name", erased, "erased people are not imported")]));
     Ok(axum::Json(SheetImportResult::new(file, Vec::new())))
 }

@@ -10,7 +10,7 @@ use marquee_ledger::OrderId;
 use marquee_ledger::pricing::MAX_RULES;
 use marquee_services::RequestContext;
 use marquee_services::orders::after_sales;
-use marquee_services::orders::after_sales::BuyerEdit;
+use marquee_services::orders::buyer_change::{BuyerEdit, change_buyer};
 use marquee_services::problem::Problem;
 use marquee_services::sales::input::{NAME_CHARS_MAX, REASON_CHARS_MAX};
 use marquee_views::checkout::input::validate_answers;
@@ -20,37 +20,6 @@ use utoipa::ToSchema;
 
 use super::order_response;
 use crate::constraints::constraints;
-
-/// Buyer details to change. Omitted fields are unchanged.
-#[derive(Debug, Clone, Deserialize, ToSchema)]
-#[schema(as = BuyerChange)]
-#[serde(deny_unknown_fields)]
-pub(crate) struct BuyerChangeForm {
-    /// The name on the tickets.
-    #[schema(example = "Ada Lovelace")]
-    pub name: Option<String>,
-    /// E-mail address that receives the tickets.
-    #[schema(example = "ada@example.com")]
-    pub email: Option<String>,
-    /// Whether to detach the order from the buyer's account.
-    /// The new recipient opens the order through the link in their e-mail.
-    #[serde(default)]
-    pub leaves_account: bool,
-    /// The reason, for the order's history.
-    #[schema(example = "The address was mistyped")]
-    pub reason: String,
-}
-
-impl BuyerChangeForm {
-    pub(crate) fn into_edit(self) -> BuyerEdit {
-        BuyerEdit {
-            name: self.name,
-            email: self.email,
-            leaves_account: self.leaves_account,
-            reason: self.reason,
-        }
-    }
-}
 
 /// Buyer details to change. Omitted fields are unchanged.
 #[derive(Debug, Deserialize, ToSchema)]
@@ -63,12 +32,16 @@ pub(super) struct OrderPatch {
     /// E-mail address that receives the tickets.
     #[schema(example = "ada@example.com")]
     email: Option<String>,
+    /// Whether the order goes to another person, which deletes the former buyer's answers, billing address, attendees'
+    /// names, contact details and marketing consent. A correction keeps them. Defaults to `true` if both the name and the
+    /// e-mail address change, or with `leaves_account`. An explicit `true` also detaches the order from its account.
+    handover: Option<bool>,
     /// Whether to detach the order from the buyer's account.
     /// The new recipient opens the order through the link in their e-mail.
     #[serde(default)]
     leaves_account: bool,
-    /// New answers to checkout questions, by key. An empty answer is removed. Cannot be combined with `name`, `email`
-    /// or `leaves_account`.
+    /// New answers to checkout questions, by key. An empty answer is removed. Cannot be combined with `name`, `email`,
+    /// `handover` or `leaves_account`.
     answers: Option<BTreeMap<String, String>>,
     /// The reason, for the order's history.
     #[schema(example = "The address was mistyped")]
@@ -84,8 +57,8 @@ constraints!(OrderPatch {
 
 /// Change an order's name, e-mail address or answers
 ///
-/// For the event's organizer and support, to correct the buyer of all bookings of a checkout. If someone else
-/// attends one performance, use `POST /v1/tickets/{id}/transfer` instead.
+/// For the event's organizer and support, to correct the buyer of all bookings of a checkout, or to hand them over to
+/// another person. If someone else attends one performance, use `POST /v1/tickets/{id}/transfer` instead.
 /// The order gets a new link and new ticket codes, pending transfers are cancelled, and the tickets are sent
 /// to the order's new e-mail address. Tickets that were already transferred stay with their holders.
 ///
@@ -103,10 +76,10 @@ pub(super) async fn patch_buyer(
     idempotency: IdempotencyKey,
     Json(patch): Json<OrderPatch>,
 ) -> Result<axum::Json<OrderBody>, Problem> {
-    let OrderPatch { name, email, leaves_account, answers, reason } = patch;
+    let OrderPatch { name, email, handover, leaves_account, answers, reason } = patch;
     let key = idempotency.key();
     if let Some(answers) = answers {
-        if name.is_some() || email.is_some() || leaves_account {
+        if name.is_some() || email.is_some() || handover.is_some() || leaves_account {
             return Err(Problem::invalid(
                 "/answers",
                 "change the answers and the buyer in separate requests",
@@ -114,8 +87,8 @@ pub(super) async fn patch_buyer(
         }
         after_sales::correct_answers(&context, key, id, validate_answers(answers)?, &reason).await?;
     } else {
-        let edit = BuyerChangeForm { name, email, leaves_account, reason }.into_edit();
-        after_sales::change_buyer(&context, key, guest_tokens::new_secret(&idempotency), id, &edit).await?;
+        let edit = BuyerEdit { name, email, is_handover: handover, leaves_account, reason };
+        change_buyer(&context, key, guest_tokens::new_secret(&idempotency), id, &edit).await?;
     }
     order_response(&app, id, &context)
 }

@@ -5,5 +5,6 @@ pub mod assignments;
 pub mod certificates;
 pub mod confinement;
 pub(crate) mod email_budget;
+pub mod erased_people;
 pub mod reenrollment;
 pub mod venue_secrets;

@@ -37,11 +37,11 @@ const RETRY_DELAY: Duration = Duration::from_secs(3);
 
 type SecretsByVenue = BTreeMap<u32, [u8; 32]>;
 
-/// A node's access to the venues' secrets. A standalone node has none.
+/// A node's access to the venues' secrets.
 #[derive(Default)]
 pub(crate) struct VenueSecrets {
     /// The cluster's request secret, on a full node.
-    cluster_secret: OnceLock<SecretKey>,
+    pub(super) cluster_secret: OnceLock<SecretKey>,
     received: OnceLock<Arc<ReceivedSecrets>>,
     first_used: RwLock<BTreeMap<u32, Instant>>,
 }

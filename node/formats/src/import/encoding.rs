@@ -12,17 +12,27 @@ const SAMPLE_BYTES_MAX: usize = 64 << 10;
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Encoding(&'static encoding_rs::Encoding);
 
+/// The hints about a file's encoding.
+#[derive(Debug, Clone, Copy, Default)]
+pub struct EncodingHints<'a> {
+    /// The encoding that the user chose.
+    pub chosen: Option<Encoding>,
+    /// The ISO 3166 code of the country that the file is from, or an empty text. A guess prefers its encodings.
+    pub country: &'a str,
+}
+
 /// Error for an unknown encoding name.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 #[error("unknown encoding: use a name such as utf-8, windows-1252, macintosh or shift_jis")]
 pub struct UnknownEncoding;
 
 impl Encoding {
-    /// Decodes a file and normalizes its line endings to `\n`. A byte order mark overrides `chosen`, and is removed.
+    /// Decodes a file and normalizes its line endings to `\n`. A byte order mark overrides the hints, and is removed.
     /// Also returns the encoding if that had to be guessed.
-    pub(super) fn decode(bytes: &[u8], chosen: Option<Self>) -> (String, Option<Self>) {
+    pub(super) fn decode(bytes: &[u8], hints: EncodingHints<'_>) -> (String, Option<Self>) {
+        let EncodingHints { chosen, country } = hints;
         let is_unicode = encoding_rs::Encoding::for_bom(bytes).is_some() || str::from_utf8(bytes).is_ok();
-        let guess = (chosen.is_none() && !is_unicode).then(|| Self::guess(bytes));
+        let guess = (chosen.is_none() && !is_unicode).then(|| Self::guess(bytes, country));
         let encoding = chosen.or(guess).map_or(encoding_rs::UTF_8, |encoding| encoding.0);
         let mut text = encoding.decode(bytes).0.replace("\r\n", "\n");
         if text.contains('\r') {
@@ -32,11 +42,15 @@ impl Encoding {
     }
 
     /// Guesses the legacy code page in which the bytes most resemble natural language.
-    fn guess(bytes: &[u8]) -> Self {
+    fn guess(bytes: &[u8], country: &str) -> Self {
         let end = bytes.len().min(encoding_rs::Encoding::ascii_valid_up_to(bytes) + SAMPLE_BYTES_MAX);
         let mut detector = EncodingDetector::new(Iso2022JpDetection::Deny);
         detector.feed(&bytes[..end], end == bytes.len());
-        Self(detector.guess(None, Utf8Detection::Deny))
+        // A country's code is its top-level domain, and `gb` counts as Western like `uk`. The detector panics on
+        // capitals, periods and non-ASCII text.
+        let domain = country.to_ascii_lowercase().into_bytes();
+        let domain = domain.iter().all(u8::is_ascii_lowercase).then_some(domain.as_slice());
+        Self(detector.guess(domain, Utf8Detection::Deny))
     }
 }
 
@@ -75,7 +89,11 @@ mod tests {
             ("utf-16le", "\u{feff}\r\nCafé\r\n"),
             ("utf-16be", "\u{feff}\r\nCafé\r\n"),
         ] {
-            assert_eq!(Encoding::decode(&encode(text, name), None), ("\nCafé\n".to_owned(), None), "{name}");
+            assert_eq!(
+                Encoding::decode(&encode(text, name), EncodingHints::default()),
+                ("\nCafé\n".to_owned(), None),
+                "{name}"
+            );
         }
     }
 
@@ -91,7 +109,26 @@ mod tests {
             ("euc-kr", "백조의 호수"),
         ] {
             let text = format!("event\n{title}\n");
-            assert_eq!(Encoding::decode(&encode(&text, name), None), (text, name.parse().ok()));
+            assert_eq!(
+                Encoding::decode(&encode(&text, name), EncodingHints::default()),
+                (text, name.parse().ok())
+            );
+        }
+    }
+
+    #[test]
+    fn the_country_decides_between_similar_code_pages() {
+        for (country, name, title) in [
+            ("GB", "windows-1252", "Hamlet;£45"),
+            ("GB", "windows-1252", "Night’s Dream – live;£45"),
+            ("US", "windows-1252", "Così fan tutte;Aïda"),
+            ("PL", "windows-1250", "Łódź"),
+            ("GB", "windows-1251", "Лебединое озеро"),
+            ("É.", "windows-1252", "Café"),
+        ] {
+            let text = format!("event\n{title}\n");
+            let hints = EncodingHints { chosen: None, country };
+            assert_eq!(Encoding::decode(&encode(&text, name), hints), (text, name.parse().ok()));
         }
     }
 
@@ -105,7 +142,8 @@ mod tests {
             ("utf-16be", "Café"),
         ] {
             let text = format!("event\n{title}\n");
-            assert_eq!(Encoding::decode(&encode(&text, name), name.parse().ok()), (text, None));
+            let hints = EncodingHints { chosen: name.parse().ok(), country: "PL" };
+            assert_eq!(Encoding::decode(&encode(&text, name), hints), (text, None));
         }
     }
 }

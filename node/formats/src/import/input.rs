@@ -6,7 +6,9 @@ use marquee_config::SalesDefaults;
 
 use super::builder::ImportContext;
 use super::source::{self, FILE_BYTES_MAX, ZIP_SIGNATURE};
-use super::{CheckedImport, Diagnostic, Encoding, SourceError, SourceFile, UPLOAD_BYTES_MAX, check};
+use super::{
+    CheckedImport, Diagnostic, Encoding, EncodingHints, SourceError, SourceFile, UPLOAD_BYTES_MAX, check,
+};
 use crate::file_format::{ImportFormat, ImportParams, parse_files};
 use crate::{calendar, workbook};
 
@@ -32,7 +34,7 @@ impl ImportInput {
         name: &str,
         bytes: &[u8],
         format: Option<ImportFormat>,
-        encoding: Option<Encoding>,
+        encoding: EncodingHints<'_>,
     ) -> Result<Self, SourceError> {
         Self::decode(name, bytes, format, encoding, FILE_BYTES_MAX as usize)
     }
@@ -45,7 +47,7 @@ impl ImportInput {
         name: &str,
         bytes: &[u8],
         format: Option<ImportFormat>,
-        encoding: Option<Encoding>,
+        encoding: EncodingHints<'_>,
     ) -> Result<Self, SourceError> {
         Self::decode(name, bytes, format, encoding, UPLOAD_BYTES_MAX)
     }
@@ -54,7 +56,7 @@ impl ImportInput {
         name: &str,
         bytes: &[u8],
         format: Option<ImportFormat>,
-        encoding: Option<Encoding>,
+        encoding: EncodingHints<'_>,
         sheet_bytes_max: usize,
     ) -> Result<Self, SourceError> {
         let path = Path::new(name);
@@ -90,7 +92,7 @@ impl ImportInput {
     pub fn from_path(
         path: &Path,
         format: Option<ImportFormat>,
-        encoding: Option<Encoding>,
+        encoding: EncodingHints<'_>,
     ) -> Result<Self, SourceError> {
         if path.is_dir() {
             return Ok(Self::from_sources(SourceFile::read_with_encoding(path, encoding)?, format));
@@ -152,7 +154,7 @@ mod tests {
     fn only_a_calendar_may_fold_a_line_within_a_character() {
         let decode = |start: &str| {
             let bytes = [start.as_bytes(), b"\r\na\xe2\r\n \x80\x94b"].concat();
-            ImportInput::from_bytes("file", &bytes, None, None).unwrap()
+            ImportInput::from_bytes("file", &bytes, None, EncodingHints::default()).unwrap()
         };
         let calendar = decode("\u{feff}BEGIN:VCALENDAR");
         assert_eq!(calendar.sources[0].text, "BEGIN:VCALENDAR\na—\n b");

@@ -58,7 +58,7 @@ mod upload;
 
 pub use check::{CheckedImport, check};
 pub use diagnostic::Diagnostic;
-pub use encoding::Encoding;
+pub use encoding::{Encoding, EncodingHints};
 pub use fields::ImportField;
 pub use input::ImportInput;
 pub use locate::pointer_line_column;

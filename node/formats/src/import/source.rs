@@ -5,7 +5,7 @@ use std::{fs, io};
 
 use rust_embed::RustEmbed;
 
-use super::encoding::Encoding;
+use super::encoding::{Encoding, EncodingHints};
 
 /// Magic bytes of ZIP archives, such as `.xlsx`, `.ods` and `.numbers` files.
 pub const ZIP_SIGNATURE: &[u8] = b"PK\x03\x04";
@@ -78,17 +78,20 @@ impl SourceFile {
     /// # Errors
     /// Fails if a file cannot be read or the folder has no documents.
     pub fn read(path: &Path) -> Result<Vec<Self>, SourceError> {
-        Ok(Self::read_with_encoding(path, None)?.into_iter().map(|(source, _guess)| source).collect())
+        Ok(Self::read_with_encoding(path, EncodingHints::default())?
+            .into_iter()
+            .map(|(source, _guess)| source)
+            .collect())
     }
 
-    /// Like [`Self::read`], with an optional explicit encoding. Returns each document with its encoding if
+    /// Like [`Self::read`], with hints about the encoding. Returns each document with its encoding if
     /// that had to be guessed.
     ///
     /// # Errors
     /// Same as [`Self::read`].
     pub(crate) fn read_with_encoding(
         path: &Path,
-        encoding: Option<Encoding>,
+        encoding: EncodingHints<'_>,
     ) -> Result<Vec<(Self, Option<Encoding>)>, SourceError> {
         let io = |source| SourceError::Io { path: path.to_owned(), source };
         if !fs::metadata(path).map_err(io)?.is_dir() {
@@ -123,24 +126,23 @@ impl SourceFile {
         names.iter().filter_map(|name| read(name)).collect()
     }
 
-    fn read_file(path: &Path, named: Option<Encoding>) -> Result<(Self, Option<Encoding>), SourceError> {
-        Self::decode(path, &read_bytes(path)?, named)
+    fn read_file(path: &Path, encoding: EncodingHints<'_>) -> Result<(Self, Option<Encoding>), SourceError> {
+        Self::decode(path, &read_bytes(path)?, encoding)
     }
 
-    /// Decodes the contents of the file at `path`, in the `named` encoding if there is one. Also returns the
-    /// encoding if that had to be guessed.
+    /// Decodes the contents of the file at `path`. Also returns the encoding if that had to be guessed.
     ///
     /// # Errors
     /// Fails if the file is a workbook, an archive or a PDF.
     pub fn decode(
         path: &Path,
         bytes: &[u8],
-        named: Option<Encoding>,
+        encoding: EncodingHints<'_>,
     ) -> Result<(Self, Option<Encoding>), SourceError> {
         if BINARY_FILE_SIGNATURES.iter().any(|mark| bytes.starts_with(mark)) {
             return Err(SourceError::NoText { path: path.to_owned() });
         }
-        let (text, guess) = Encoding::decode(bytes, named);
+        let (text, guess) = Encoding::decode(bytes, encoding);
         Ok((Self { name: path.display().to_string(), text }, guess))
     }
 }
@@ -164,7 +166,8 @@ mod tests {
         let file = tempfile::NamedTempFile::new().unwrap();
         let read = |bytes: &[u8], named: &str| {
             fs::write(&file, bytes).unwrap();
-            let (source, guess) = SourceFile::read_with_encoding(file.path(), named.parse().ok())?.remove(0);
+            let hints = EncodingHints { chosen: named.parse().ok(), country: "" };
+            let (source, guess) = SourceFile::read_with_encoding(file.path(), hints)?.remove(0);
             Ok::<_, SourceError>((source.text, guess))
         };
         assert_eq!(read(b"Caf\xe9", "").unwrap(), ("Café".to_owned(), "windows-1252".parse().ok()));

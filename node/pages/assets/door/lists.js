@@ -6,7 +6,7 @@ import { downloadManifests, downloadNames } from "./downloads.js";
 /** @import { Line } from "./client.js" */
 /** @import { Change, Store } from "./store.js" */
 
-/** @typedef {{id: string, title: string, hall: string, starts_at: string, ends_at?: string | null, has_accessible_seats?: boolean, is_cancelled?: boolean}} Performance */
+/** @typedef {{id: string, title: string, hall: string, starts_at: string, ends_at?: string | null, names_expire_at?: string, has_accessible_seats?: boolean, is_cancelled?: boolean}} Performance */
 /**
  * @typedef {object} Post Where this phone works, and as whom.
  * @property {{key?: string, isAccount?: boolean}} proof
@@ -72,7 +72,7 @@ export async function readOffice(line, id, clock) {
     if (!page.next || items.some(({ starts_at }) => Date.parse(starts_at) > office.now_ms + DAY_MS)) break;
     cursor = `&cursor=${page.next}`;
   }
-  return { office, dates: items.map(({ id, title, hall, starts_at, ends_at, has_accessible_seats, is_cancelled }) => ({ id, title, hall, starts_at, ends_at, has_accessible_seats, is_cancelled })) };
+  return { office, dates: items.map(({ id, title, hall, starts_at, ends_at, names_expire_at, has_accessible_seats, is_cancelled }) => ({ id, title, hall, starts_at, ends_at, names_expire_at, has_accessible_seats, is_cancelled })) };
 }
 
 /** @type {(store: Store) => Change[]} Everything but what the ledger or the staff have yet to hear of. */
@@ -171,7 +171,7 @@ export class Lists {
   /** The ledger's time of the oldest manifest; undefined while a list is missing. */
   asOfMs() {
     const { manifests, names } = this.store;
-    const times = this.chosen().map(({ id }) => (names.rows.has(id) && manifests.rows.get(id)?.now_ms) || 0);
+    const times = this.chosen().map(({ id }) => ((names.rows.has(id) || this.#hasClosed(id)) && manifests.rows.get(id)?.now_ms) || 0);
     return times.length > 0 && !times.includes(0) ? Math.min(...times) : undefined;
   }
 
@@ -184,17 +184,24 @@ export class Lists {
   }
 
   async refresh() {
+    const { manifests, names, write } = this.store;
+    // This comes first, so that an offline phone deletes them too.
+    await write(() => names.drop((_names, id) => this.#hasClosed(id)));
     await this.amend(await readOffice(this.line, this.post.office.id, this.clock));
     const chosen = this.chosen().map(({ id }) => id);
     await this.#fetchManifests(chosen);
-    await this.#fetchNames(chosen);
-    const { manifests, names, write } = this.store;
+    await this.#fetchNames(chosen.filter((id) => !this.#hasClosed(id)));
     const listed = new Set(this.post.dates.map(({ id }) => id));
     await write(() => [
       ...manifests.drop((_manifest, id) => !listed.has(id)),
       ...names.drop((_names, id) => !listed.has(id)),
       ...dropUses(this.store, (use) => !listed.has(use.performance)),
     ]);
+  }
+
+  /** @type {(id: string) => boolean} Whether the phone may no longer store a performance's names. */
+  #hasClosed(id) {
+    return Date.parse(this.post.dates.find((date) => date.id === id)?.names_expire_at ?? "") <= this.clock.nowMs();
   }
 
   /** @param {string[]} ids */

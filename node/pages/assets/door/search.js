@@ -14,7 +14,7 @@ import { barcodeReadings } from "./readings.js";
 /** @import { Gate } from "./gate.js" */
 /** @typedef {{id: string, name: string, place: string, kind: string, seat_kind?: string, is_valid: boolean, entries: number, exits: number}} Ticket */
 /** @typedef {{id: string, number: string, name: string, note: string, performance_id: string, tickets: Ticket[]} & import("../office/booking-notes.js").Extras} Booking */
-/** @typedef {{number: string, name: string, tickets: (import("./codes.js").Bearer & {id: string})[]}} Guest */
+/** @typedef {{number: string, name: string, tickets: {id: string, name: string, place: string, category: number}[]}} Guest */
 /** @typedef {{name: string, performance_id: string, places: import("../office/seat-kinds.js").Seat[]}} Reservation */
 /** @typedef {{title: string, read: () => Promise<HTMLElement[]>, isPrintable?: boolean}} Listing */
 /** @typedef {(found: import("./gate.js").Found[], isExit: boolean) => Promise<void>} Pass */
@@ -200,8 +200,8 @@ function findGuests(lists, query) {
       const known = fold([name, number, ...tickets.map((ticket) => ticket.name)].join(" "));
       return words.every((word) => known.includes(word));
     }).map((guest) => ({
-      ...guest.tickets[0], ...guest, performance_id,
-      tickets: guest.tickets.map((ticket) => ({ entries: 0, exits: 0, ...uses.rows.get(ticket.id), ...ticket, is_valid: isValid(ticket.id) })),
+      ...guest, id: guest.number, note: "", performance_id,
+      tickets: guest.tickets.map((ticket) => ({ kind: "", entries: 0, exits: 0, ...uses.rows.get(ticket.id), ...ticket, is_valid: isValid(ticket.id) })),
     }));
   });
 }

@@ -1,7 +1,7 @@
 /**
  * What the phone keeps, in IndexedDB. All of it is read once and stays in memory, so only one tab may have it open.
  *
- * No table has a readable name of a visitor, except the guest list, and only `unsent` has codes.
+ * No table has a readable name of a visitor, except the guests and attendees in `names`, and only `unsent` has codes.
  */
 
 /** @import { Objection, Unsent } from "./gate.js" */

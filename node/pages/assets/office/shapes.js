@@ -16,6 +16,7 @@
  * @typedef {object} Performance
  * @property {string} id
  * @property {string} title
+ * @property {string} seller_name
  * @property {string} hall
  * @property {string} starts_at
  * @property {?string} ends_at
@@ -92,7 +93,7 @@
 /** @typedef {{customer?: string, name: string, email: ?string, contact: Contact, is_similar?: boolean}} Customer */
 /** @typedef {{url: string, email: string, expires_at: string, is_queued: boolean}} PaymentLink */
 /** @typedef {{items: Booking[], reservations: Reservation[], similar?: Booking[], similar_reservations?: Reservation[], subscribers?: Subscriber[], has_more_subscribers?: boolean, next: ?string}} Matches */
-/** @typedef {{id: string, name: string, currency: string, min: number, max: number, suggested: number[]}} CardProduct */
+/** @typedef {{id: string, name: string, seller_name: string, currency: string, min: number, max: number, suggested: number[]}} CardProduct */
 
 /**
  * @typedef {object} Booking

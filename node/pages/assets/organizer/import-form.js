@@ -31,7 +31,18 @@ chooser.addEventListener("input", () => {
 /** Converts a text file to UTF-8 if the user chose its encoding. Otherwise the server detects it. @param {File} file @returns {Promise<Blob>} */
 export async function withChosenEncoding(file) {
   if (!encoding.value || /\.xlsx$/i.test(file.name)) return file;
-  return new Blob([new TextDecoder(encoding.value).decode(await file.arrayBuffer())]);
+  const bytes = await file.arrayBuffer();
+  const decoder = new TextDecoder(encoding.value, { fatal: /^utf-8$/i.test(encoding.value) });
+  try {
+    return new Blob([decoder.decode(bytes)]);
+  } catch {
+    throw new DOMException("The file is not UTF-8", "EncodingError");
+  }
+}
+
+/** Explains why the chosen file could not be read. @param {Error} error @returns {Node} */
+export function readFailure(error) {
+  return notice(word(error.name === "EncodingError" ? "wrong-encoding" : "unreadable"));
 }
 
 /** Locks the form while `step` runs, and shows the elements that it returns. @param {() => Promise<Node[]>} step */

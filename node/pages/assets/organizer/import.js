@@ -2,7 +2,7 @@
 
 import { call } from "../api.js";
 import { make } from "../elements.js";
-import { chooser, form, formParams, noteList, notice, run, section, withChosenEncoding, word } from "./import-form.js";
+import { chooser, form, formParams, noteList, notice, readFailure, run, section, withChosenEncoding, word } from "./import-form.js";
 
 /**
  * @typedef {import("./import-form.js").Note} Note
@@ -54,8 +54,8 @@ async function previewChosenFile() {
   const extension = chosen.name.split(".").at(-1).toLowerCase();
   if (FORMATS.includes(extension)) params.format = extension;
   // Keep a copy, because the file on disk may change before the user confirms.
-  const bytes = await withChosenEncoding(chosen).then((file) => file.arrayBuffer()).catch(() => null);
-  return bytes ? preview({ file: new Blob([bytes]), params }) : [notice(word("unreadable"))];
+  const bytes = await withChosenEncoding(chosen).then((file) => file.arrayBuffer()).catch(readFailure);
+  return bytes instanceof ArrayBuffer ? preview({ file: new Blob([bytes]), params }) : [bytes];
 }
 
 /** @param {Upload} upload @param {Record<string, string>} more @returns {Promise<Result>} */

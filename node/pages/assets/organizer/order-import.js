@@ -2,7 +2,7 @@
 
 import { call } from "../api.js";
 import { make } from "../elements.js";
-import { chooser, encoding, form, formParams, noteList, notice, output, run, section, withChosenEncoding, word } from "./import-form.js";
+import { chooser, encoding, form, formParams, noteList, notice, output, readFailure, run, section, withChosenEncoding, word } from "./import-form.js";
 import { differenceTable, formatAmount, sampleTable, selects, showUnusedColumns } from "./import-preview.js";
 import { chosenValues, resetValues, showValues } from "./import-values.js";
 
@@ -10,7 +10,7 @@ import { chosenValues, resetValues, showValues } from "./import-values.js";
  * @typedef {import("./import-form.js").Note} Note
  * @typedef {{complete: boolean, source?: string, header: string[], columns: Record<string, string>,
  *   tickets: Record<string, number>, amounts: {currency: string, decimal: string}[],
- *   values: import("./import-values.js").Value[], undecided_rows: number, over_allowance: number,
+ *   values: import("./import-values.js").Value[], undecided_rows: number, over_allowance: number, erased_lines?: number[],
  *   unlisted?: {count: number, tickets: {order_id: string, reference: string, barcode: string}[]},
  *   sample: import("./import-preview.js").Sample[], unused_columns: import("./import-preview.js").UnusedColumn[],
  *   corrections?: {updated: number, updatable: number, kept: number, differences: import("./import-preview.js").Difference[]},
@@ -50,8 +50,8 @@ async function preview() {
   // This also keeps a copy, because the file on disk may change before the user confirms.
   const file = await withChosenEncoding(chosen)
     .then((plain) => new Response(plain.stream().pipeThrough(new CompressionStream("gzip"))).blob())
-    .catch(() => null);
-  if (!file) return [notice(word("unreadable"))];
+    .catch(readFailure);
+  if (!(file instanceof Blob)) return [file];
   const params = formParams();
   params.name = chosen.name.slice(0, 100);
   const columns = Object.fromEntries(selects.map((select) => [select.dataset.field, select.value]));
@@ -151,19 +151,25 @@ function showAllFields() {
 /** @param {string} heading @param {Result} result @returns {Node[]} */
 function render(heading, result) {
   const { source, tickets, amounts, errors, error_count: errorCount, notes, unlisted, over_allowance: overAllowance, corrections } = result;
-  const sample = heading === "previewed" ? result.sample.filter(({ line }) => !errors.some((error) => error.line === line)) : [];
+  const erased = result.erased_lines ?? [];
+  const isPreview = heading === "previewed";
+  const changesNothing = isPreview && result.complete && !result.undecided_rows && !corrections?.updatable;
+  const label = (/** @type {string} */ name) => (isPreview && name === "imported" ? "already-imported" : name);
+  const sample = isPreview && !changesNothing ? result.sample.filter(({ line }) => !errors.some((error) => error.line === line)) : [];
   const counts = Object.entries({ ...tickets, updatable: corrections?.updatable }).filter(([, count]) => count > 0);
   const totals = amounts.map(formatAmount);
   return [
     make("h2", {}, word(heading)),
     source && make("p", {}, `${word("recognized")}: ${source}`),
-    make("p", { class: "row" }, ...counts.map(([name, count]) => make("span", { class: "tag" }, counted(name, count)))),
+    make("p", { class: "row" }, ...counts.map(([name, count]) => make("span", { class: "tag" }, counted(label(name), count)))),
+    changesNothing && make("p", { class: "notice", role: "status" }, word("nothing")),
     totals.length > 0 && make("p", {}, `${word("amount")}: ${totals.join(" + ")}`),
     ...sampleTable(sample),
     corrections?.kept > 0 && warning("not-updatable", corrections.kept),
     ...differenceTable(corrections?.differences ?? []),
     unlisted?.count > 0 && warning("missing", unlisted.count, ...unlisted.tickets.map(ticketLink)),
     overAllowance > 0 && warning("over-allowance", overAllowance),
+    erased.length > 0 && warning("erased", erased.length, make("p", { class: "small", "data-testid": "import-erased" }, `${word("line")} ${erased.join(", ")}`)),
     errorCount > 0 && notice(counted("errors", errorCount), noteList(errors)),
     errorCount > errors.length && make("p", {}, word("first-errors")),
     // Notes without a line repeat in English what the page already shows.

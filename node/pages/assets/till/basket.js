@@ -8,7 +8,7 @@ import { tally } from "./tally.js";
 /** @import { Booking, Package, Performance, Place, Quote, Reservation, Ticket } from "../office/shapes.js" */
 /** @typedef {Place & {concession: string}} Line */
 /** @typedef {{performance_id?: string}} Seats a selection or reservation, as the API takes it */
-/** @typedef {{title: string, details: string[], price: number, count?: number, package?: ?Package, reservation?: ?Reservation, sale?: Seats | Seats[], card?: object}} BasketItem */
+/** @typedef {{title: string, details: string[], price: number, count?: number, package?: ?Package, reservation?: ?Reservation, sale?: Seats | Seats[], card?: object, seller?: string}} BasketItem */
 
 export class Basket {
   /** @type {Performance | undefined} */

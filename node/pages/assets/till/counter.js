@@ -53,6 +53,13 @@ export class Counter {
     return this.basket.back?.booking.currency ?? this.basket.date?.currency ?? this.till.state.session?.currency ?? "USD";
   }
 
+  /** Names the organization that sells a performance, by default that of the basket. @param {string} [performanceId] */
+  seller(performanceId) {
+    const [item] = performanceId ? [] : this.basket.allItems();
+    const id = performanceId ?? [item?.sale].flat()[0]?.performance_id;
+    return item?.seller ?? this.dates.find((date) => date.id === id)?.seller_name;
+  }
+
   async start() {
     const { till, basket, dates } = this;
     const { office, state } = till;

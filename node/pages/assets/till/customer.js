@@ -1,7 +1,7 @@
 /** The fields for a customer's name and contact details. Typing a name offers the customers whom the venue knows. */
 
 import { make } from "../elements.js";
-import { button, field, labelled } from "../office/forms.js";
+import { button, check, field, labelled } from "../office/forms.js";
 import { t } from "../texts.js";
 
 /** @import { Contact, Customer } from "../office/shapes.js" */
@@ -17,9 +17,10 @@ export class CustomerFields {
 
   /**
    * @param {import("./till.js").Till} till
-   * @param {{known?: ?Partial<Customer>, required?: string[], hasEmail?: boolean}} [options] `required` has field names
+   * @param {{known?: ?Partial<Customer>, required?: string[], hasEmail?: boolean, seller?: string}} [options] `required` has field
+   *   names; `seller` is the organization that marketing consent is for
    */
-  constructor(till, { known, required = [], hasEmail = true } = {}) {
+  constructor(till, { known, required = [], hasEmail = true, seller } = {}) {
     this.till = till;
     // A branch knows no customers, and stores no contact details.
     const isVenue = till.office.branch === null;
@@ -29,6 +30,7 @@ export class CustomerFields {
       field(t("office-name"), "name", { pattern: ".*\\S.*", ...(isVenue && { hint: t("till-customer-hint"), oninput: () => this.#suggest() }) }),
       this.suggestions,
       hasEmail ? field(t("till-email"), "email", { type: "email", maxlength: 254 }) : null,
+      consentField(seller),
       ...(isVenue ? [field(t("till-phone"), "phone", { type: "tel", maxlength: 50 }), text(t("till-address"), "address", 300), text(t("till-staff-note"), "staffNote", 1000)] : []));
     for (const name of required) this.#input(name).required = true;
     this.#fill(known ?? {});
@@ -36,14 +38,15 @@ export class CustomerFields {
 
   /**
    * Returns the fields as a sale takes them. A known customer is named, and only their changed details are sent.
-   * @returns {{customer?: string, name?: string, email?: string, contact?: Contact}}
+   * @returns {{customer?: string, name?: string, email?: string, marketing_consent?: boolean, contact?: Contact}}
    */
   read() {
     const value = (/** @type {string} */ name) => this.#input(name)?.value.trim() ?? "";
     const { customer, contact } = this.#known;
     const entered = Object.entries({ phone: value("phone"), address: value("address"), note: value("staffNote") });
     const changed = entered.filter(([name, text]) => text !== (contact?.[name] ?? ""));
-    return { customer, name: value("name") || undefined, email: value("email") || undefined, contact: changed.length > 0 ? Object.fromEntries(changed) : undefined };
+    const consent = this.#input("consent")?.checked || undefined;
+    return { customer, name: value("name") || undefined, email: value("email") || undefined, marketing_consent: consent, contact: changed.length > 0 ? Object.fromEntries(changed) : undefined };
   }
 
   /** @param {string} name @returns {?HTMLInputElement} */
@@ -85,6 +88,11 @@ export class CustomerFields {
       submit.focus();
     }, { look: "quiet option" });
   }
+}
+
+/** The checkbox for marketing consent. It is left out if the seller is unknown. @param {string} [seller] */
+export function consentField(seller) {
+  return seller ? check(t("till-consent", { seller }), "consent") : null;
 }
 
 /** Lists the details that tell customers of one name apart. @param {Partial<Customer>} customer @returns {string[]} */

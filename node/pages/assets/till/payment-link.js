@@ -6,7 +6,7 @@ import { aside, closeDialogs, count, dialog, field, mistake, notice } from "../o
 import { t } from "../texts.js";
 import { money } from "../words.js";
 import { requestKey } from "./connection.js";
-import { CustomerFields } from "./customer.js";
+import { CustomerFields, consentField } from "./customer.js";
 
 /** @import { PaymentLink, Renewal, Reservation } from "../office/shapes.js" */
 /** @import { Counter } from "./counter.js" */
@@ -28,7 +28,7 @@ export function askForBasketLink(counter) {
   if (offer?.renewal && ticketsOf(basket.lines) !== ticketsOf(offer.renewal.seats)) throw mistake(t("till-link-other-seats"));
   if (offer?.renewal) return askForRenewalLink(counter, offer.id, offer.renewal, clear);
 
-  const customer = new CustomerFields(till, { required: ["name", "email"] });
+  const customer = new CustomerFields(till, { required: ["name", "email"], seller: counter.seller() });
   const total = make("p", { class: "till-figure", "data-testid": "due" });
   let expected = 0;
   const showTotal = (amount = basket.due()) => {
@@ -56,10 +56,11 @@ export function askForBasketLink(counter) {
  * @param {Reservation} reservation
  * @param {() => void} [onSent]
  */
-export function askForLink(counter, { id, name, email }, onSent) {
-  dialog(name, [field(t("till-link-email"), "email", { type: "email", maxlength: 254, value: email, required: true }), hoursField()], {
+export function askForLink(counter, { id, name, email, performance_id: performance }, onSent) {
+  const recipient = field(t("till-link-email"), "email", { type: "email", maxlength: 254, value: email, required: true });
+  dialog(name, [recipient, consentField(counter.seller(performance)), hoursField()], {
     submit: t("till-link-send"),
-    act: (values) => sendLink(counter, name, `/v1/reservations/${id}/payment-link`, { email: values.email, expires_in_minutes: Number(values.hours) * 60 }).then(onSent),
+    act: (values) => sendLink(counter, name, `/v1/reservations/${id}/payment-link`, { email: values.email, marketing_consent: Boolean(values.consent), expires_in_minutes: Number(values.hours) * 60 }).then(onSent),
   });
 }
 

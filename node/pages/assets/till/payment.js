@@ -121,7 +121,7 @@ export function pay(counter, tender) {
   const items = basket.allItems();
   const needsName = items.some((item) => item.package && !item.package.renewal);
   const known = basket.back?.booking ?? items.find((item) => item.reservation)?.reservation;
-  const fields = new CustomerFields(counter.till, { known, required: needsName ? ["name"] : [] });
+  const fields = new CustomerFields(counter.till, { known, required: needsName ? ["name"] : [], seller: counter.seller() });
   const customer = make("details", { class: "disclosure", open: needsName }, make("summary", {}, t("till-customer")), fields.element);
   customer.addEventListener("invalid", () => (customer.open = true), { capture: true });
   const separate = notice("warn", "");
@@ -153,7 +153,10 @@ export function pay(counter, tender) {
       if (wasExchange && !basket.isExchange(tender)) throw mistake(t("till-read-warning"));
       const given = values.given === undefined ? undefined : amountOf(values.given, currency);
       if (given !== undefined && given < due.cash) throw mistake(t("till-too-little", { amount: money(due.cash - given, currency) }));
+      /** @type {ReturnType<CustomerFields["read"]>} */
       const buyer = customer.hidden ? {} : fields.read();
+      // A renewal takes the subscriber's e-mail address.
+      if (buyer.marketing_consent && !buyer.email && !items.some((item) => item.package?.renewal?.email)) throw mistake(t("till-consent-needs-email"));
       // The till and the door find a group by its name, which begins the invoice's recipient.
       if (tender === "invoice" && basket.sells) buyer.name ??= values.note.split(",")[0].trim().slice(0, NAME_CHARS_MAX) || undefined;
       return due.ring(counter, { ...basket.trade(values, buyer), is_exchange: basket.isExchange(tender), tender, given, card: card(), note: values.note });

@@ -73,7 +73,7 @@ function findRenewal(counter, offer) {
 }
 
 /** @param {Counter} counter @param {CardProduct} product */
-function askCard({ basket }, { id, name, currency, min, max, suggested }) {
+function askCard({ basket }, { id, name, seller_name: seller, currency, min, max, suggested }) {
   const typed = (/** @type {number} */ amount) => String(amount / 10 ** digitsOf(currency));
   const range = t("till-card-range", { min: money(min, currency), max: money(max, currency) });
   const amount = amountField(t("till-amount"), "amount", min === max ? { value: typed(min), readonly: true } : { hint: range });
@@ -83,7 +83,7 @@ function askCard({ basket }, { id, name, currency, min, max, suggested }) {
     act: (values) => {
       const price = amountOf(values.amount ?? "", currency);
       if (price < min || price > max) throw mistake(range);
-      basket.items.push({ title: name, details: [], price, card: { product_id: id, amount: price, code: values.q } });
+      basket.items.push({ title: name, details: [], price, seller, card: { product_id: id, amount: price, code: values.q } });
       closeDialogs();
       basket.onChange();
     },

@@ -134,10 +134,12 @@ impl DocumentsSection {
             && app.selling.order_role(order, credentials).is_some_and(|role| {
                 app.authorize_seller(page_context.caller.caller(), Permission::Refund, order, role).is_ok()
             });
-        let takes_address = may_issue && (is_first || billed > 0);
+        let takes_address = may_issue
+            && (is_first || billed > 0)
+            && document_use_cases::may_name_recipient(app, order, credentials)?;
         let waiting =
             if is_first && order.needs_invoice() { app.selling.waiting_invoice(order.id)? } else { None };
-        if documents.is_empty() && !takes_address && waiting.is_none() {
+        if documents.is_empty() && !takes_address && !(is_first && may_issue) && waiting.is_none() {
             return Ok(None);
         }
         let has_invoice = documents.iter().any(|document| document.kind == DocumentKind::Invoice);

@@ -5,16 +5,16 @@ use std::time::Duration;
 use askama::Template;
 use axum::response::Response;
 use marquee_http::extract::Query;
-use marquee_services::accounts::export::load_account_data;
 use marquee_services::accounts::{AccountPatch, use_cases};
 use marquee_services::problem::Problem;
 use marquee_state::accounts::{Claims, EmailAddress, Password, Session, SessionId};
 use marquee_views::accounts::bodies::deserialize_password;
-use marquee_views::accounts::export::render_export;
+use marquee_views::accounts::export::export_response;
 use marquee_views::messaging::notification_text::describe_device;
 use serde::Deserialize;
 
-use crate::accounts::sessions::{parse_name, parse_zip, signed_out_redirect};
+use crate::accounts::sessions::{clear_session_cookies, parse_name, parse_zip};
+use crate::privacy::account_deletion::confirmation_path;
 use crate::site::error_pages::ProblemView;
 use crate::site::page_context::{NavItem, PageContext, PageLayout, PostedForm, format_age, redirect_to};
 
@@ -114,9 +114,7 @@ fn session_view(page_context: &PageContext, by: &Claims, session: &Session) -> S
 
 /// Downloads all data stored about the signed-in account.
 pub(crate) async fn export_account_data(page_context: PageContext) -> Result<Response, Problem> {
-    let context = page_context.context();
-    let data = load_account_data(&context).await?;
-    render_export(&page_context.app, &context, data)
+    export_response(&page_context.app, &page_context.context()).await
 }
 
 /// Form with the profile details.
@@ -226,7 +224,9 @@ pub(crate) async fn delete_account(
     let key = posted.content_idempotency_key();
     let id = context.account()?.account;
     match use_cases::delete(&context, key, id, Some(posted.form.current_password)).await {
-        Ok(_retained) => Ok(signed_out_redirect(&page_context.app)),
+        Ok(retained) => {
+            Ok(clear_session_cookies(&page_context.app, redirect_to(&confirmation_path(retained))))
+        }
         Err(problem) => show_error(&page_context, problem),
     }
 }

@@ -1,10 +1,11 @@
-//! `/forgotten-password`, `/new-password` and `/find-bookings`: account and booking recovery by e-mail.
+//! `/forgotten-password`, `/new-password`, `/find-bookings` and `/personal-data`: the forms that have a link e-mailed.
 
 use askama::Template;
 use axum::http::HeaderMap;
 use axum::response::Response;
 use marquee_http::extract::Query;
 use marquee_services::accounts::authentication;
+use marquee_services::accounts::authentication::RecoveryLink;
 use marquee_services::accounts::signed_links::AccountLink;
 use marquee_services::problem::{Problem, kinds};
 use marquee_state::accounts::Password;
@@ -40,10 +41,7 @@ struct NewPasswordPage {
 
 /// The kind of recovery e-mail requested.
 #[derive(Clone, Copy)]
-enum RecoveryKind {
-    Password,
-    Bookings,
-}
+struct RecoveryKind(RecoveryLink);
 
 impl RecoveryKind {
     /// Builds the page with the form or its result.
@@ -55,9 +53,12 @@ impl RecoveryKind {
         problem: Option<&Problem>,
     ) -> RecoveryPage {
         let texts = page_context.texts();
-        let (title, words, action) = match self {
-            Self::Password => ("forgotten-password", "forgotten-password-words", "/forgotten-password"),
-            Self::Bookings => ("find-bookings", "find-bookings-words", "/find-bookings"),
+        let (title, words, action) = match self.0 {
+            RecoveryLink::Password => {
+                ("forgotten-password", "forgotten-password-words", "/forgotten-password")
+            }
+            RecoveryLink::Bookings => ("find-bookings", "find-bookings-words", "/find-bookings"),
+            RecoveryLink::PersonalData => ("personal-data-title", "personal-data-words", "/personal-data"),
         };
         RecoveryPage {
             frame: page_context.layout_for_path(NavItem::SignIn, &form.then),
@@ -78,11 +79,7 @@ impl RecoveryKind {
 
     fn submit_form(self, page_context: &PageContext, form: RecoveryForm) -> Result<Response, Problem> {
         require_email_enabled(page_context)?;
-        match authentication::request_recovery(
-            &page_context.context(),
-            &form.email,
-            matches!(self, Self::Password),
-        ) {
+        match authentication::request_recovery(&page_context.context(), &form.email, self.0) {
             Ok(()) => page_context.render(&self.build_page(page_context, form, true, None)),
             Err(problem) => page_context
                 .reject(problem, |problem| Ok(self.build_page(page_context, form, false, Some(&problem)))),
@@ -117,7 +114,7 @@ pub(crate) async fn show_forgot_password(
     page_context: PageContext,
     Query(RedirectQuery { then }): Query<RedirectQuery>,
 ) -> Result<Response, Problem> {
-    RecoveryKind::Password.show_form(&page_context, then)
+    RecoveryKind(RecoveryLink::Password).show_form(&page_context, then)
 }
 
 /// Sends a password reset link.
@@ -125,12 +122,25 @@ pub(crate) async fn send_password_reset(
     page_context: PageContext,
     posted: PostedForm<RecoveryForm>,
 ) -> Result<Response, Problem> {
-    RecoveryKind::Password.submit_form(&page_context, posted.form)
+    RecoveryKind(RecoveryLink::Password).submit_form(&page_context, posted.form)
 }
 
 /// Shows the form for recovering booking links.
 pub(crate) async fn show_find_bookings(page_context: PageContext) -> Result<Response, Problem> {
-    RecoveryKind::Bookings.show_form(&page_context, String::new())
+    RecoveryKind(RecoveryLink::Bookings).show_form(&page_context, String::new())
+}
+
+/// Shows the form with which a guest asks for the link to their personal data.
+pub(crate) async fn show_personal_data_form(page_context: PageContext) -> Result<Response, Problem> {
+    RecoveryKind(RecoveryLink::PersonalData).show_form(&page_context, String::new())
+}
+
+/// Sends the link with which a guest downloads or erases their personal data.
+pub(crate) async fn send_personal_data_link(
+    page_context: PageContext,
+    posted: PostedForm<RecoveryForm>,
+) -> Result<Response, Problem> {
+    RecoveryKind(RecoveryLink::PersonalData).submit_form(&page_context, posted.form)
 }
 
 /// Sends the links to all bookings made with an e-mail address.
@@ -138,7 +148,7 @@ pub(crate) async fn send_booking_links(
     page_context: PageContext,
     posted: PostedForm<RecoveryForm>,
 ) -> Result<Response, Problem> {
-    RecoveryKind::Bookings.submit_form(&page_context, posted.form)
+    RecoveryKind(RecoveryLink::Bookings).submit_form(&page_context, posted.form)
 }
 
 /// The token of an e-mailed link.

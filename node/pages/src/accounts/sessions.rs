@@ -356,11 +356,11 @@ pub(crate) async fn sign_out(
 }
 
 /// Redirects to the home page and clears the session cookies.
-pub(crate) fn signed_out_redirect(app: &App) -> Response {
+fn signed_out_redirect(app: &App) -> Response {
     clear_session_cookies(app, redirect_to("/"))
 }
 
-fn clear_session_cookies(app: &App, mut response: Response) -> Response {
+pub(crate) fn clear_session_cookies(app: &App, mut response: Response) -> Response {
     for cookie in cookies::sign_out_cookies(app).into_iter().flatten() {
         response.headers_mut().append(header::SET_COOKIE, cookie);
     }

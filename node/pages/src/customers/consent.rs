@@ -8,6 +8,7 @@ use marquee_services::orders::after_sales;
 use marquee_services::orders::permissions::OrderRole;
 use marquee_services::problem::Problem;
 use marquee_services::sales::PerformanceDetails;
+use marquee_views::customers::consent;
 
 use crate::site::page_context::{EmptyForm, PageContext, PostedForm, redirect_to};
 
@@ -36,12 +37,8 @@ pub(crate) fn build_notice(
 }
 
 fn sender_name(page_context: &PageContext, details: &PerformanceDetails) -> String {
-    let name = page_context.app.selling.marketing_sender(details.performance.id);
-    if name.is_empty() {
-        page_context.texts().with("consent-organizer-of", "event", &details.event.facts.title)
-    } else {
-        name
-    }
+    let title = &details.event.facts.title;
+    consent::sender_name(&page_context.app.selling, page_context.texts(), details.performance.id, title)
 }
 
 /// Withdraws the buyer's marketing consent.

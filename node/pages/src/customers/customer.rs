@@ -9,6 +9,7 @@ use askama::Template;
 use axum::extract::{FromRequestParts, Path};
 use axum::http::request::Parts;
 use axum::response::Response;
+use jiff::tz::TimeZone;
 use marquee_cluster::queries::indexed::Gaps;
 use marquee_http::App;
 use marquee_http::extract::{Id, Pagination, encode_cursor};
@@ -17,16 +18,14 @@ use marquee_ledger::customers::contact::{
 };
 use marquee_ledger::customers::contact_records::CustomerRecord;
 use marquee_ledger::customers::is_same_text;
+use marquee_ledger::customers::marketing::MarketingChoice;
 use marquee_ledger::money::currency::PostingAccount;
 use marquee_ledger::{Order, OrderId, TicketId};
 use marquee_services::customers::actions::{CustomerEdit, can_manage_customers, format_reference};
+use marquee_services::customers::consent::EmailConsent;
 use marquee_services::customers::contacts::CustomerProfile;
-use marquee_services::customers::queries::customers::{
-    Customer, CustomerCursor, CustomerOrdersQuery, customer_orders, customer_totals,
-};
-use marquee_services::customers::{actions, contacts};
-use marquee_services::orders::access::ActingAs;
-use marquee_services::orders::after_sales;
+use marquee_services::customers::queries::customers::{Customer, CustomerCursor};
+use marquee_services::customers::{actions, consent, contacts};
 use marquee_services::problem::Problem;
 use marquee_services::sales::input::NAME_CHARS_MAX;
 use marquee_state::organizations::Permission;
@@ -37,12 +36,12 @@ use marquee_views::customers::export::export_response;
 use marquee_views::orders::purchase_details::PurchaseDetails;
 use marquee_views::packages::pass_wording::pass_key;
 
-use super::list::{CustomerRow, last_zone};
+use super::list::{CustomerRow, consent_badge, last_zone};
 use crate::back_office::access::OrganizerContext;
 use crate::back_office::forms::form::{Field, FieldGroup, FormValues, FormView, first_pointer_segment};
 use crate::back_office::forms::form_state::FormState;
 use crate::back_office::localizer::Localizer;
-use crate::back_office::view_models::Breadcrumb;
+use crate::back_office::view_models::{Badge, Breadcrumb};
 use crate::orders::staff::purchase_rows::PurchaseRow;
 use crate::packages::renewal::status_name;
 use crate::site::error_pages::ProblemView;
@@ -72,13 +71,10 @@ struct CustomerPage {
     /// `None` if the caller may not correct the details.
     form: Option<FormView>,
     problem: Option<ProblemView>,
-    /// The totals and the consent. `None` before the first purchase.
+    /// `None` before the first purchase.
     totals: Option<CustomerRow>,
-    /// Time at which the consent was last given or withdrawn.
-    consent_at: Option<FormattedTime>,
-    /// The buyer who gave the consent, if that was under another name.
-    consent_name: Option<String>,
-    withdraw_href: Option<String>,
+    consents: Vec<ConsentRow>,
+    can_withdraw: bool,
     /// The label and the sum of each kind of open balance, per currency.
     balances: Vec<(String, String)>,
     /// The purchases that have these balances.
@@ -98,6 +94,13 @@ struct PendingRow {
     /// `None` if the caller may not edit orders.
     code: Option<String>,
     expires: FormattedTime,
+}
+
+struct ConsentRow {
+    consent: EmailConsent,
+    status: Badge,
+    /// Time at which the consent was last given or withdrawn.
+    at: Option<FormattedTime>,
 }
 
 struct RenewalRow {
@@ -179,14 +182,13 @@ pub(crate) async fn submit_contact(
     organizer.show_rejected_form(&form_state, &page)
 }
 
-/// Withdraws the marketing consent of an order's buyer, at their request.
 pub(crate) async fn withdraw_consent(
     page_context: PageContext,
-    Id(id): Id<OrderId>,
+    path: CustomerReference,
     _posted: PostedForm<EmptyForm>,
 ) -> Result<Response, Problem> {
-    after_sales::withdraw_consent(&page_context.context(), id, ActingAs::Seller).await?;
-    Ok(redirect_to(&format!("/organizer/orders/{id}/customer")))
+    consent::withdraw_consents(&page_context.context(), path.record).await?;
+    Ok(redirect_to(&format!("{}#consent-title", customer_path(path.record))))
 }
 
 pub(crate) async fn download_customer(
@@ -235,7 +237,9 @@ async fn build_page(
 ) -> Result<CustomerPage, Problem> {
     let OrganizerContext { page_context, localizer, .. } = organizer;
     let app = &page_context.app;
-    let customer = contacts::load_customer(&page_context.context(), record, Permission::ViewOrders).await?;
+    let context = page_context.context();
+    let mut customer = contacts::load_customer(&context, record, Permission::ViewOrders).await?;
+    let consents = consent::read_consents(&context, &mut customer).await;
     let CustomerProfile { grant, records, .. } = &customer;
     let mut gaps = customer.gaps.clone();
     let (purchases, next) = purchase_page(&records.history.orders, page.decode_cursor()?);
@@ -248,12 +252,9 @@ async fn build_page(
         && subscriptions.iter().flat_map(|row| &row.details).all(PurchaseDetails::is_pass);
 
     let can_edit = grant.has(Permission::EditOrders);
-    let totals = read_totals(organizer, &customer, &mut gaps).await;
-    let consent_name =
-        if totals.has_consent() { read_consent_name(organizer, &customer, &gaps).await } else { None };
+    let totals = sum_orders(&customer);
     // An incomplete result may lack the order that has the consent.
-    let can_withdraw = (totals.has_consent() || !gaps.is_empty()) && can_edit;
-    let consenting = customer.own_orders().find(|order| is_same_text(&order.buyer.email, &customer.email));
+    let may_have_consent = consents.iter().any(|consent| consent.is_granted() || !gaps.is_empty());
     let zone = last_zone(organizer, &totals);
     let contact = records.contact();
     let values = FIELD_NAMES.into_iter().zip(contact.texts()).chain([("name", customer.name.as_str())]);
@@ -276,13 +277,9 @@ async fn build_page(
         form: can_edit.then(|| contact_form(localizer, &path, rejected.unwrap_or(&stored))),
         problem: rejected.and_then(FormState::problem_view),
         contact,
-        consent_at: (totals.marketing.and_then(|choice| choice.known_at_ms()))
-            .map(|at_ms| localizer.format_time(at_ms, &zone)),
-        consent_name,
         totals: totals.last_purchase.map(|_last| CustomerRow::new(organizer, &totals)),
-        withdraw_href: consenting
-            .filter(|order| can_withdraw && !order.buyer.email.is_empty())
-            .map(|order| format!("/organizer/orders/{}/consent-withdrawal", order.id)),
+        consents: consents.into_iter().map(|consent| ConsentRow::new(localizer, consent, &zone)).collect(),
+        can_withdraw: can_edit && may_have_consent,
         balances: open_balances(localizer, &records.orders),
         unsettled,
         subscriptions_key: pass_key("customers-subscriptions", has_only_passes),
@@ -308,18 +305,9 @@ fn purchase_page(history: &[Order], after: Option<CustomerCursor>) -> (Vec<Order
     (orders.into_iter().take(PAGE_SIZE).cloned().collect(), next)
 }
 
-/// Sums the customer's own orders. Consent belongs to their e-mail address, whoever has used it.
-async fn read_totals(organizer: &OrganizerContext, customer: &CustomerProfile, gaps: &mut Gaps) -> Customer {
+/// Sums the customer's own orders.
+fn sum_orders(customer: &CustomerProfile) -> Customer {
     let mut totals = Customer::default();
-    if !customer.email.is_empty() {
-        let mut selection = organizer.app.selling.customer_selection(&customer.grant);
-        selection.venues.retain(|venue| !gaps.unreachable.contains(venue));
-        let emails = vec![customer.email.to_lowercase()];
-        let (mut found, missing) =
-            customer_totals(&organizer.app.replica, &selection, emails, u64::MAX).await;
-        gaps.merge(missing);
-        totals.marketing = found.pop().and_then(|found| found.marketing);
-    }
     let last = customer.own_orders().find(|order| is_purchase(order, u64::MAX));
     totals.last_purchase = last.map(|order| (order.placed_at_ms, order.id));
     totals.last_performance = last.map(|order| order.performance);
@@ -329,20 +317,6 @@ async fn read_totals(organizer: &OrganizerContext, customer: &CustomerProfile, g
         totals.net_spend.push((sums.currency, sums.net_spend));
     }
     totals
-}
-
-/// Returns the name on the newest order that has consent for the customer's e-mail address, unless it is the customer's.
-async fn read_consent_name(
-    organizer: &OrganizerContext,
-    customer: &CustomerProfile,
-    gaps: &Gaps,
-) -> Option<String> {
-    let mut selection = organizer.app.selling.customer_selection(&customer.grant);
-    selection.venues.retain(|venue| !gaps.unreachable.contains(venue));
-    let query = CustomerOrdersQuery::consents(&customer.email, None, 1);
-    let (mut found, _gaps) = customer_orders(&organizer.app.replica, &selection, query).await;
-    let name = found.orders.pop()?.buyer.name;
-    (!name.is_empty() && !is_same_text(&name, &customer.name)).then_some(name)
 }
 
 fn renewal_rows(customer: &CustomerProfile) -> Vec<RenewalRow> {
@@ -396,6 +370,17 @@ fn contact_form(localizer: &Localizer, path: &str, form_state: &FormState) -> Fo
             .with_hint(localizer.t("contact-note-hint")),
     ];
     FormView::new(localizer, path.to_owned(), vec![FieldGroup::new(String::new(), fields)], form_state)
+}
+
+impl ConsentRow {
+    fn new(localizer: &Localizer, consent: EmailConsent, zone: &TimeZone) -> Self {
+        let at_ms = consent.choice.and_then(MarketingChoice::known_at_ms);
+        Self {
+            status: consent_badge(localizer, consent.choice),
+            at: at_ms.map(|at_ms| localizer.format_time(at_ms, zone)),
+            consent,
+        }
+    }
 }
 
 impl HistoryRow {

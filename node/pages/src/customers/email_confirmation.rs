@@ -24,6 +24,8 @@ struct ConfirmationPage {
     fault: Option<String>,
     /// Whether a venue has kept the old e-mail address.
     is_partial: bool,
+    /// Whether bookings that the change did not cover have another e-mail address.
+    has_kept_bookings: bool,
     here: String,
     request: String,
 }
@@ -55,9 +57,11 @@ pub(crate) async fn submit_code(
     {
         Ok(EmailConfirmation::WrongCode(left)) => texts.count("confirm-email-wrong", left),
         Ok(result) => {
-            let is_partial = result == EmailConfirmation::Partial;
-            return page_context
-                .render(&ConfirmationPage { is_partial, ..ConfirmationPage::new(&page_context, token) });
+            return page_context.render(&ConfirmationPage {
+                is_partial: result == EmailConfirmation::Partial,
+                has_kept_bookings: result == EmailConfirmation::BookingsKept,
+                ..ConfirmationPage::new(&page_context, token)
+            });
         }
         Err(problem) if problem.code() == kinds::INVALID.code => texts.t("confirm-email-digits").into_owned(),
         Err(problem) => return Err(problem),
@@ -80,6 +84,7 @@ impl ConfirmationPage {
             seller: None,
             fault: None,
             is_partial: false,
+            has_kept_bookings: false,
             here: confirmation_path(token),
             request: random_token(),
         }

@@ -34,6 +34,7 @@ impl CustomerQuery {
         let consent = self.consent.as_deref().filter(|value| matches!(*value, "yes" | "no"));
         Ok(selling
             .scan_customers(&organizer.grant, &words, consent.map(|value| value == "yes"))
+            .of_people()
             .within(audience))
     }
 

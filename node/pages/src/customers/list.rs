@@ -7,6 +7,8 @@ use futures_util::stream::{self, StreamExt};
 use jiff::tz::TimeZone;
 use marquee_cluster::queries::indexed::Gaps;
 use marquee_http::extract::{Pagination, Query, encode_cursor};
+use marquee_ledger::customers::contact_records::CustomerRecord;
+use marquee_ledger::customers::marketing::MarketingChoice;
 use marquee_services::customers::actions::find_unlisted_customers;
 use marquee_services::customers::audiences::AudienceParams;
 use marquee_services::customers::queries::customer_list::CustomerScan;
@@ -123,8 +125,11 @@ pub(crate) async fn list_customers(
                 (Some(_), None) if list.customers.is_empty() => localizer.t("customers-no-more"),
                 _ => localizer.t("customers-sorted"),
             };
-            page.rows =
-                list.customers.iter().map(|customer| CustomerRow::new(&organizer, customer)).collect();
+            for customer in list.customers {
+                // The row shows one e-mail address, and the consent of that one.
+                let consenting = customer.per_email().find(Customer::has_consent);
+                page.rows.push(CustomerRow::new(&organizer, &consenting.unwrap_or(customer)));
+            }
             page.next = list.next.and_then(encode_cursor);
             page.gaps = list.gaps;
         }
@@ -168,7 +173,7 @@ async fn export_batch(
     Ok(Some((rows.collect(), scan)))
 }
 
-/// Returns a customer's single row, so that a mailing list has no duplicates. Currencies after the first are text.
+/// Returns a single row, so that a mailing list has no duplicates. Currencies after the first are text.
 fn export_row(localizer: &Localizer, customer: Customer, details: ListedDetails) -> Row {
     let time = |at_ms: Option<u64>| at_ms.map_or(Cell::Empty, |at_ms| Cell::Timestamp(at_ms, TimeZone::UTC));
     let first = customer.net_spend.first().copied();
@@ -208,6 +213,24 @@ pub(super) fn last_zone(organizer: &OrganizerContext, customer: &Customer) -> Ti
     details.map_or(TimeZone::UTC, |details| details.zone)
 }
 
+pub(super) fn consent_badge(localizer: &Localizer, choice: Option<MarketingChoice>) -> Badge {
+    let (key, name, kind) = match choice.map(|choice| choice.is_granted) {
+        Some(true) => ("granted", localizer.t("consent-granted"), "good"),
+        Some(false) => ("withdrawn", localizer.t("consent-withdrawn"), "warn"),
+        None => ("none", localizer.t("consent-none"), ""),
+    };
+    Badge { key, name, kind }
+}
+
+/// Returns the path of the customer's page, or of the last order of a person who has only paid for others.
+fn row_path(customer: &Customer) -> Option<String> {
+    let (_at_ms, last) = customer.last_purchase?;
+    Some(match customer.person.as_ref().map_or(Some(last), |person| person.page) {
+        Some(order) => customer_path(CustomerRecord::Order(order)),
+        None => format!("/organizer/orders/{last}"),
+    })
+}
+
 /// Formats the net spend in each currency but the first `skip`.
 fn format_spend(localizer: &Localizer, customer: &Customer, skip: usize) -> String {
     let amounts = customer
@@ -221,16 +244,9 @@ fn format_spend(localizer: &Localizer, customer: &Customer, skip: usize) -> Stri
 impl CustomerRow {
     pub(crate) fn new(organizer: &OrganizerContext, customer: &Customer) -> Self {
         let localizer = &organizer.localizer;
-        let (key, name, kind) = match customer.marketing.map(|choice| choice.is_granted) {
-            Some(true) => ("granted", localizer.t("consent-granted"), "good"),
-            Some(false) => ("withdrawn", localizer.t("consent-withdrawn"), "warn"),
-            None => ("none", localizer.t("consent-none"), ""),
-        };
         let last = customer.last_purchase;
         Self {
-            href: last
-                .map(|(_at_ms, order)| format!("/organizer/orders/{order}/customer"))
-                .unwrap_or_default(),
+            href: row_path(customer).unwrap_or_default(),
             name: if customer.name.is_empty() { customer.email.clone() } else { customer.name.clone() },
             email: customer.email.clone(),
             orders: localizer.format_number(customer.orders.into()),
@@ -238,7 +254,7 @@ impl CustomerRow {
             spend: format_spend(localizer, customer, 0),
             last_purchase: last
                 .map(|(at_ms, _order)| localizer.format_time(at_ms, &last_zone(organizer, customer))),
-            consent: Badge { key, name, kind },
+            consent: consent_badge(localizer, customer.marketing),
         }
     }
 }

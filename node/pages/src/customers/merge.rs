@@ -6,6 +6,7 @@ use marquee_cluster::queries::indexed::Gaps;
 use marquee_http::extract::Query;
 use marquee_http::routes;
 use marquee_ledger::BookingNumber;
+use marquee_ledger::customers::CustomerField;
 use marquee_ledger::customers::contact_records::CustomerRecord;
 use marquee_services::box_office::customer_picks::format_pick;
 use marquee_services::customers::actions;
@@ -60,6 +61,8 @@ struct OtherCustomer {
     email: String,
     /// The fields that either customer has.
     fields: Vec<MergeField>,
+    /// Whether the joined notes would exceed their limit.
+    is_too_long: bool,
 }
 
 struct MergeField {
@@ -195,17 +198,23 @@ impl OtherCustomer {
         other: &CustomerProfile,
         reference: String,
     ) -> Self {
-        let values = customer.field_values().into_iter().zip(other.field_values());
+        let merged = actions::merged_values(customer, other, &[]);
+        let values = merged.clone().unwrap_or_default().into_iter().zip(other.field_values());
         let mut fields = Vec::new();
-        for (((name, _field), label), (own, theirs)) in MERGE_FIELDS.into_iter().zip(FIELD_LABELS).zip(values)
+        for (((name, field), label), (own, theirs)) in MERGE_FIELDS.into_iter().zip(FIELD_LABELS).zip(values)
         {
-            let alternative =
-                (!own.is_empty() && !theirs.is_empty() && own != theirs).then(|| theirs.clone());
-            let own = if own.is_empty() { theirs } else { own };
+            let is_joined = matches!(field, CustomerField::Phone | CustomerField::Note);
+            let alternative = (!is_joined && !theirs.is_empty() && own != theirs).then_some(theirs);
             if !own.is_empty() {
                 fields.push(MergeField { name, label: organizer.localizer.t(label), own, alternative });
             }
         }
-        Self { reference, name: display_name(other), email: other.email.clone(), fields }
+        Self {
+            reference,
+            name: display_name(other),
+            email: other.email.clone(),
+            fields,
+            is_too_long: merged.is_none(),
+        }
     }
 }

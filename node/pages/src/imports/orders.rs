@@ -21,7 +21,8 @@ const SCRIPT_TEXTS: &str = "no-column recognized new imported checked_in cancele
     undecided-hint missing missing-hint over-allowance over-allowance-hint values-section values-price values-series \
     values-expiry values-date_order values-visit_value target-per_ticket target-per_row target-never target-day_first \
     target-month_first sample unused unused-hint unused-confirm not-imported example differences card card-unused \
-    card-used difference balance-now balance-in-file updated updatable not-updatable not-updatable-hint apply-update";
+    card-used difference balance-now balance-in-file updated updatable not-updatable not-updatable-hint apply-update \
+    erased erased-hint already-imported nothing";
 
 #[derive(Template)]
 #[template(path = "imports/order_import.html")]

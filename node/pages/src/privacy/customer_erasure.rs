@@ -7,11 +7,13 @@ use marquee_ledger::customers::contact::ContactDetails;
 use marquee_ledger::customers::contact_records::CustomerRecord;
 use marquee_ledger::customers::is_same_text;
 use marquee_ledger::privacy::erasure::RetainedData;
+use marquee_services::box_office::customer_picks::format_pick;
 use marquee_services::customers::actions;
-use marquee_services::customers::actions::{ErasureReview, format_reference};
+use marquee_services::customers::actions::{ErasureReview, SharedRecords, format_reference};
 use marquee_services::problem::{Problem, kinds};
 use marquee_views::customers::bodies::CustomerReference;
 
+use super::guest_data::{RecordCount, count_records};
 use crate::back_office::access::OrganizerContext;
 use crate::back_office::forms::form::FormValues;
 use crate::back_office::view_models::Breadcrumb;
@@ -29,6 +31,19 @@ struct ErasurePage {
     problem: Option<ProblemView>,
     /// `None` after the erasure.
     review: Option<Review>,
+    /// The data that stays. `None` if the form was submitted again after the erasure.
+    remaining: Option<Remaining>,
+}
+
+struct Remaining {
+    /// Each name whose bookings stay, and the reference for a merge, which a reservation lacks.
+    other_names: Vec<(String, String)>,
+    /// The name and the reference of each other customer who may be the same person.
+    duplicates: Vec<(String, String)>,
+    shared: SharedRecords,
+    has_other_payers: bool,
+    retained: RetainedData,
+    is_limited: bool,
 }
 
 struct Review {
@@ -36,12 +51,9 @@ struct Review {
     emails: Vec<String>,
     contact: ContactDetails,
     records: Vec<RecordRow>,
-    /// Each name whose records stay, and the reference for a merge, which a reservation lacks.
-    other_names: Vec<(String, String)>,
+    counts: Vec<RecordCount>,
     upcoming_tickets: usize,
     reserved_seats: usize,
-    retained: RetainedData,
-    is_limited: bool,
     here: String,
     merge_href: String,
     back: String,
@@ -73,12 +85,13 @@ pub(crate) async fn erase_customer(
     let version = posted.form.get_non_empty("version");
     let context = organizer.context();
     match actions::erase_customer(&context, posted.idempotency_key(), path.record, version.as_deref()).await {
-        Ok(()) => organizer.render(&ErasurePage {
+        Ok(erased) => organizer.render(&ErasurePage {
             frame: organizer.layout(NavItem::Organize),
             trail: list_trail(&organizer.localizer),
             heading: organizer.localizer.t("customer-erased"),
             problem: None,
             review: None,
+            remaining: erased.as_ref().map(Remaining::new),
         }),
         Err(problem) if problem.code() == kinds::PRECONDITION_FAILED.code => {
             let page = build_page(&organizer, path.record).await?;
@@ -110,21 +123,35 @@ async fn build_page(organizer: &OrganizerContext, record: CustomerRecord) -> Res
             emails: emails.filter(|email| !email.is_empty()).collect(),
             contact: customer.records.contact(),
             records: record_rows(organizer, &review, &purchases),
-            other_names: customer
-                .other_names()
-                .map(|(record, name)| (name.clone(), format_reference(*record)))
-                .collect(),
+            counts: count_records(&review.data),
             merge_href: action_path(record, "merge"),
             upcoming_tickets: customer.own_orders().filter_map(|order| review.upcoming.get(&order.id)).sum(),
             reserved_seats: renewals.map(|(_name, renewal)| ErasureReview::reserved_seats(renewal)).sum(),
-            retained: review.retained,
-            is_limited: customer.is_limited_to_venues(),
             here: action_path(record, "erasure"),
             back: customer_path(record),
             version: review.version.clone(),
             request: random_token(),
         }),
+        remaining: Some(Remaining::new(&review)),
     })
+}
+
+impl Remaining {
+    fn new(review: &ErasureReview) -> Self {
+        let customer = &review.customer;
+        let duplicates = review.duplicates.iter();
+        Self {
+            other_names: customer
+                .other_names()
+                .map(|(record, name)| (name.clone(), format_reference(*record)))
+                .collect(),
+            duplicates: duplicates.map(|found| (found.name.clone(), format_pick(found.customer))).collect(),
+            shared: review.shared.clone(),
+            has_other_payers: !customer.records.paid_by_others.is_empty(),
+            retained: review.retained,
+            is_limited: customer.is_limited_to_venues(),
+        }
+    }
 }
 
 fn record_rows(

@@ -7,7 +7,7 @@ use marquee_http::extract::Id;
 use marquee_ledger::privacy::erasure::RetainedData;
 use marquee_ledger::{OrderId, TicketId};
 use marquee_services::privacy::use_cases;
-use marquee_services::privacy::use_cases::{authorize_ticket_erasure, preview_booking_erasure};
+use marquee_services::privacy::use_cases::ErasureReport;
 use marquee_services::problem::Problem;
 
 use crate::site::page_context::{EmptyForm, NavItem, PageContext, PageLayout, PostedForm};
@@ -20,6 +20,9 @@ struct ErasurePage {
     back: String,
     is_confirmed: bool,
     retained: RetainedData,
+    is_incomplete: bool,
+    /// Whether guests can have the link to all their data e-mailed.
+    sends_mail: bool,
 }
 
 /// Shows the consequences of erasing the buyer's data.
@@ -27,12 +30,8 @@ pub(crate) async fn review_booking_erasure(
     page_context: PageContext,
     Id(id): Id<OrderId>,
 ) -> Result<Response, Problem> {
-    render(
-        &page_context,
-        format!("/bookings/{id}"),
-        false,
-        preview_booking_erasure(&page_context.context(), id)?,
-    )
+    let report = use_cases::review_booking_erasure(&page_context.context(), id).await?;
+    render(&page_context, format!("/bookings/{id}"), false, &report)
 }
 
 /// Erases the buyer's data.
@@ -42,7 +41,7 @@ pub(crate) async fn erase_booking(
     _posted: PostedForm<EmptyForm>,
 ) -> Result<Response, Problem> {
     let report = use_cases::erase_booking(&page_context.context(), id).await?;
-    render(&page_context, format!("/bookings/{id}"), true, report.retained)
+    render(&page_context, format!("/bookings/{id}"), true, &report)
 }
 
 /// Shows the consequences of erasing the data of a ticket's holder or recipient.
@@ -50,8 +49,8 @@ pub(crate) async fn review_ticket_erasure(
     page_context: PageContext,
     Id(id): Id<TicketId>,
 ) -> Result<Response, Problem> {
-    authorize_ticket_erasure(&page_context.app, id, &page_context.credentials())?;
-    render(&page_context, format!("/tickets/{id}"), false, RetainedData::default())
+    let report = use_cases::review_ticket_erasure(&page_context.context(), id).await?;
+    render(&page_context, format!("/tickets/{id}"), false, &report)
 }
 
 /// Erases the data of a ticket's holder or recipient.
@@ -60,20 +59,22 @@ pub(crate) async fn erase_ticket(
     Id(id): Id<TicketId>,
     _posted: PostedForm<EmptyForm>,
 ) -> Result<Response, Problem> {
-    use_cases::erase_ticket(&page_context.context(), id).await?;
-    render(&page_context, format!("/tickets/{id}"), true, RetainedData::default())
+    let report = use_cases::erase_ticket(&page_context.context(), id).await?;
+    render(&page_context, format!("/tickets/{id}"), true, &report)
 }
 
 fn render(
     page_context: &PageContext,
     back: String,
     is_confirmed: bool,
-    retained: RetainedData,
+    report: &ErasureReport,
 ) -> Result<Response, Problem> {
     page_context.render(&ErasurePage {
         frame: page_context.layout_for_path(NavItem::Bookings, &back),
         back,
         is_confirmed,
-        retained,
+        retained: report.retained,
+        is_incomplete: report.is_incomplete,
+        sends_mail: page_context.app.settings().cluster.mail.is_enabled(),
     })
 }

@@ -51,6 +51,8 @@ struct CancelPage {
     policy: String,
     /// Whether nothing was paid, so that the page shows no amounts.
     is_free: bool,
+    /// Whether the selection says that the gateway pays the refund. After a handover, it reaches the earlier buyer.
+    names_refund_method: bool,
     /// Valid tickets that the visitor cannot cancel.
     excluded: Vec<ExcludedTicket>,
     request: String,
@@ -197,6 +199,10 @@ fn build_page(
         return Err(Problem::not_found("ticket"));
     }
     let extras = refunded_extras(texts, &purchase, &indices, party, now_ms);
+    let names_refund_method = matches!(chosen, TicketSelection::NotYet)
+        && purchase
+            .preview_cancellation(&indices, party, None, now_ms)
+            .is_ok_and(|preview| preview.payouts.iter().any(|(payout, _amount)| *payout == Payout::Gateway));
     let (review, lines) = match chosen {
         TicketSelection::NotYet => (None, lines),
         TicketSelection::All | TicketSelection::Named(_) => {
@@ -227,6 +233,7 @@ fn build_page(
             now_ms,
         ),
         is_free: order.is_free_of_charge(),
+        names_refund_method,
         excluded,
         request: random_token(),
     })

@@ -20,6 +20,7 @@ use marquee_ledger::store::read::Reader;
 use marquee_ledger::{AccountId, FatalError, OrderId, Request};
 use marquee_replication::{GroupId, Restoration};
 use marquee_state::accounts::{self, Account, Accounts, EmailAddress};
+use marquee_state::directory::ErasedPersonRecord;
 use marquee_state::machine::{Command, RegisteredCommand as _, RegisteredComponent as _};
 use marquee_state::messages::{self, MailboxId, MessageId, Messages};
 use marquee_state::organizations::{self, Organization, Organizations};
@@ -46,8 +47,8 @@ type KeyedHash = [u8; 32];
 /// One erasure, as the archive stores it. Times are in Unix milliseconds.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) enum Erasure {
-    /// Orders were anonymized or receipts were redacted. The encoded command is kept whole, because it also selects
-    /// whose data is erased. It contains no personal data.
+    /// Orders were anonymized, receipts were redacted or one conversation was deleted. The encoded command is kept whole,
+    /// because it also selects whose data is erased. It contains no personal data.
     Ledger { at_ms: u64, command: Bytes },
     /// An account was deleted.
     Account {
@@ -61,6 +62,8 @@ pub(crate) enum Erasure {
     Emails { at_ms: u64, recipient: KeyedHash, order: Option<u128> },
     /// A guest's support conversations were deleted.
     Conversations { at_ms: u64, guest: KeyedHash },
+    /// An erased person was excluded from a seller's imports. `record` is the name of an [`ErasedPersonRecord`].
+    Person { at_ms: u64, record: String },
 }
 
 /// The arguments of [`marquee_ledger::Command::Anonymise`].
@@ -101,7 +104,8 @@ impl Erasure {
         let (Self::Ledger { at_ms, .. }
         | Self::Account { at_ms, .. }
         | Self::Emails { at_ms, .. }
-        | Self::Conversations { at_ms, .. }) = self;
+        | Self::Conversations { at_ms, .. }
+        | Self::Person { at_ms, .. }) = self;
         *at_ms
     }
 
@@ -110,9 +114,10 @@ impl Erasure {
         if let Self::Account { account, .. } = self { Some(AccountId(*account)) } else { None }
     }
 
-    /// Returns the action for the operator's list, and its target, which can be empty.
-    pub(super) fn describe(&self) -> (&'static str, String) {
-        match self {
+    /// Returns the action for the operator's list, and its target, which can be empty. Returns `None` for a step that
+    /// only accompanies a listed one.
+    pub(super) fn describe(&self) -> Option<(&'static str, String)> {
+        Some(match self {
             Self::Ledger { command, .. } => match self.anonymization().map(|found| found.orders).as_deref() {
                 Some([order]) => ("erased personal data from", order.to_string()),
                 Some(orders) => ("erased personal data from", counted(orders.len(), "order", "orders")),
@@ -121,7 +126,8 @@ impl Erasure {
             Self::Account { account, .. } => ("deleted account", AccountId(*account).to_string()),
             Self::Emails { .. } => ("deleted a recipient's e-mail records", String::new()),
             Self::Conversations { .. } => ("deleted a guest's support conversations", String::new()),
-        }
+            Self::Person { .. } => return None,
+        })
     }
 
     fn anonymization(&self) -> Option<Anonymization> {
@@ -148,6 +154,13 @@ impl Erasure {
         if let Some((_key, support::Command::ForgetGuest { guest, .. })) = Support::asked(command) {
             return Some(Self::Conversations { at_ms, guest: keyed_hash(hash_key, *guest) });
         }
+        if let Command::Directory { command: directory::Command::PutRecord { name, .. }, .. } = command {
+            return ErasedPersonRecord::from_name(name)
+                .map(|_person| Self::Person { at_ms, record: name.clone() });
+        }
+        if let Some((_key, removal @ support::Command::Remove { .. })) = Support::asked(command) {
+            return Some(Self::Ledger { at_ms, command: Support::command(None, removal.clone()).encode() });
+        }
         let Command::Ledger(request) = command else { return None };
         Some(Self::Ledger { at_ms, command: request.command.erasure_to_repeat()?.with_key(None).encode() })
     }
@@ -162,6 +175,8 @@ fn describe_other(command: &Bytes) -> (&'static str, String) {
         && let marquee_ledger::customers::CustomerRef::Id(id) = erasure.customer
     {
         ("erased customer", id.to_string())
+    } else if matches!(command, marquee_ledger::Command::Customer(_)) {
+        ("deleted a reservation", String::new())
     } else if matches!(command, marquee_ledger::Command::Package(_)) {
         ("deleted a renewal", String::new())
     } else if matches!(command, marquee_ledger::Command::Office(..)) {
@@ -175,8 +190,9 @@ fn keyed_hash(key: &[u8; 32], plain_hash: u128) -> KeyedHash {
     *blake3::keyed_hash(key, &plain_hash.to_be_bytes()).as_bytes()
 }
 
-/// Returns the directory commands that mark the deleted accounts, and the erased buyers' orders that are lost or
-/// unsettled. An erasure after a change of buyer counts too, because the change may only have corrected a name.
+/// Returns the directory commands that mark the erased people, the deleted accounts, and the erased buyers' orders that
+/// are lost or unsettled. An erasure after a change of buyer counts too, because the change may only have corrected
+/// a name.
 pub(super) fn reconciliation_records(
     state: &ReadTransaction,
     groups: &[GroupId],
@@ -185,6 +201,9 @@ pub(super) fn reconciliation_records(
     let mut names = BTreeSet::<String>::new();
     let mut lost = BTreeSet::<OrderId>::new();
     for (_group, erasure) in erasures {
+        if let Erasure::Person { record, .. } = erasure {
+            names.insert(record.clone());
+        }
         names.extend(erasure.account().map(|account| erasure_record_name(&account)));
         let Some(Anonymization { orders, account: None, terms }) = erasure.anonymization() else { continue };
         let scope = terms.map(|terms| terms.scope);
@@ -290,7 +309,7 @@ fn timed_commands(
             Erasure::Ledger { at_ms, command } => {
                 Some((*at_ms, Command::decode(command).ok_or_else(unreadable)?))
             }
-            Erasure::Account { .. } => None,
+            Erasure::Account { .. } | Erasure::Person { .. } => None,
             Erasure::Emails { at_ms, recipient, order } => people.get(recipient).map(|&(shard, first)| {
                 let first = MessageId(first);
                 let order = order.map(OrderId);
@@ -457,6 +476,22 @@ mod tests {
             let listed = replayed.map(|command| Erasure::Ledger { at_ms: 5, command: command.encode() });
             assert_eq!(Erasure::from_log(5, &applied, &[0; 32]), listed);
         }
+    }
+
+    #[test]
+    fn a_restore_repeats_the_records_of_erased_people_and_no_other_record() {
+        use redb::ReadableDatabase as _;
+        let put = |name: String| {
+            directory::Command::PutRecord { name, expected_version: 0, value: Bytes::new() }.with_key(None)
+        };
+        let seller = marquee_ledger::OrganizationId(1);
+        let person = put(ErasedPersonRecord { seller, hash: 2, day: 3 }.name());
+        let log = [person.clone(), put(directory::SETTINGS_RECORD.to_owned())];
+        let listed = log.iter().filter_map(|command| Erasure::from_log(5, command, &[0; 32]));
+        let listed: Vec<_> = listed.map(|erasure| (directory::DIRECTORY_GROUP, erasure)).collect();
+        let backend = redb::backends::InMemoryBackend::new();
+        let database = redb::Database::builder().create_with_backend(backend).unwrap();
+        assert_eq!(reconciliation_records(&database.begin_read().unwrap(), &[], &listed).unwrap(), [person]);
     }
 
     #[test]

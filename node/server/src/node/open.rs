@@ -195,8 +195,7 @@ impl Node {
         context.set_restore_unconfirmed(is_restore_unconfirmed(&settings.storage.data_dir));
         match &net {
             Some(net) if net.belonging.is_confined() => venue_secrets::open_on_box_office(&context),
-            Some(_) => venue_secrets::open_on_full_node(&context, &request_secret),
-            None => {}
+            Some(_) | None => venue_secrets::open_on_full_node(&context, &request_secret),
         }
         provider_lookup::load(&context, net.as_deref());
         let has_no_gateway = context.is_gateway_turned_off();

@@ -1,5 +1,6 @@
 //! Issuing and listing receipts, invoices and credit notes.
 
+use marquee_cluster::replica::Failure;
 use marquee_compile_once::compile_once;
 use marquee_ledger::accounting::documents::{
     Document, DocumentNumber, IssueMode, MissingContent, WaitingInvoice,
@@ -186,6 +187,21 @@ pub fn retain_readable(
     });
 }
 
+/// Returns whether the caller may name the recipient of an order's invoice. The invoice acknowledges a donation, so after
+/// a handover the new buyer must not put it in their own name.
+///
+/// # Errors
+/// If the ledger cannot be read.
+pub fn may_name_recipient(
+    node: &dyn NodeServices,
+    order: &Order,
+    credentials: &CallerCredentials,
+) -> Result<bool, Problem> {
+    let snapshot = node.selling().venue_snapshot(order.id.partition())?;
+    let donor = snapshot.ledger()?.donor(order.id).map_err(Failure::from)?;
+    Ok(donor.is_none() || node.selling().may_manage_order(order, credentials))
+}
+
 /// Returns the orders of a purchase that the caller's access to `viewed` opens, each with the credentials for it.
 fn readable_orders(
     node: &dyn NodeServices,
@@ -210,6 +226,11 @@ async fn request_invoice(
     let acting = if mode == IssueMode::Reissue { ActingAs::Seller } else { ActingAs::Either };
     let (order, _role) = authorize_order(context, id, acting, &[Permission::Refund])?;
     let recipient = validate_text(billing_address, "/billing_address")?;
+    if !recipient.is_empty() && !may_name_recipient(context.node(), &order, &context.credentials())? {
+        return Err(Problem::forbidden(
+            "the booking has another person's donation, so only staff can change its invoice",
+        ));
+    }
     let missing =
         context.selling().request_invoice(key, mode, &order, recipient, context.locale().tag()).await?;
     if missing.is_empty() {

@@ -5,6 +5,7 @@ pub mod books;
 pub mod daily_summary;
 pub mod document_use_cases;
 pub(crate) mod documents;
+pub(crate) mod donors;
 pub mod items;
 pub mod queries;
 pub mod settlement;

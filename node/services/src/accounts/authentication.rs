@@ -9,6 +9,7 @@ use crate::accounts::sign_in::SessionRequest;
 use crate::accounts::signed_links::AccountLink;
 use crate::accounts::{Error, NewAccount, SessionTokens, emails, recovery};
 use crate::context::quotas::Quotas;
+use crate::privacy::mailbox_link;
 use crate::{Problem, RequestContext, kinds};
 
 /// A new session, and the folded e-mail address under which its browser becomes known.
@@ -135,21 +136,34 @@ pub async fn revert_email_change(
     to_step(email.folded(), context.accounts().sign_in_with(request, &[email], password).await)
 }
 
-/// E-mails a password reset link, or else the links to the e-mail address's bookings.
+/// The link that a visitor asks to have e-mailed.
+#[derive(Debug, Clone, Copy)]
+pub enum RecoveryLink {
+    /// The link that resets the account's password.
+    Password,
+    /// The links to the bookings of the e-mail address.
+    Bookings,
+    /// The link that downloads or erases a guest's data.
+    PersonalData,
+}
+
+/// E-mails a link, if the e-mail address is known.
 ///
 /// # Errors
 /// `invalid` or `rate-limited`.
-pub fn request_recovery(context: &RequestContext, email: &str, is_for_password: bool) -> Result<(), Problem> {
+pub fn request_recovery(context: &RequestContext, email: &str, link: RecoveryLink) -> Result<(), Problem> {
     let to: EmailAddress = email.parse().map_err(|error| Problem::invalid("/email", &format!("{error}")))?;
     context.count_sign_up(context.ip)?;
     let replica = context.replica().clone();
+    let selling = context.selling().clone();
     let language = context.locale().tag();
     let forms = email_variants(email)?.0;
     // Send in the background, so that the response time does not reveal whether the e-mail address is known.
     tokio::spawn(async move {
-        let queued = match is_for_password {
-            true => recovery::send_password_reset(&replica, &forms, language).await,
-            false => recovery::send_booking_list(&replica, to, language).await,
+        let queued = match link {
+            RecoveryLink::Password => recovery::send_password_reset(&replica, &forms, language).await,
+            RecoveryLink::Bookings => recovery::send_booking_list(&replica, to, language).await,
+            RecoveryLink::PersonalData => mailbox_link::send_link(&selling, to, language).await,
         };
         if let Err(failure) = queued {
             tracing::warn!(%failure, "failed to queue a recovery e-mail; the visitor must request it again");

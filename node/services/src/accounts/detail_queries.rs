@@ -52,7 +52,12 @@ impl IndexQuery for AccountDetailsQuery {
         let mut found = AccountDetails::default();
         for venue in &selection.venues {
             let own = ledger.customers_of_account(*venue, &self.email, &self.name)?;
-            for customer in ledger.customers_with_email(*venue, &self.email)? {
+            let Some(customers) = ledger.customers_sharing(*venue, &self.email)? else {
+                let scopes = reader.scopes.iter().filter(|scope| scope.venue == *venue);
+                found.shared_at.extend(scopes.map(|scope| Some(scope.seller)));
+                continue;
+            };
+            for customer in customers {
                 if own.contains(&customer) {
                     let record = ledger.any_customer_record(customer.id)?;
                     found.own.extend(record.map(|record| (Some(customer.seller), record, customer.contact)));
@@ -91,7 +96,8 @@ pub(crate) async fn account_details(
     let mut records = CustomerRecords::default();
     let (groups, gaps) = replica.query_index(selection, AccountDetailsQuery { email, name }).await;
     for (seller, record, contact) in groups.iter().flat_map(|group| &group.own) {
-        if !groups.iter().any(|group| group.shared_at.contains(seller)) {
+        let is_selected = selection.seller.is_none() || selection.seller == *seller;
+        if is_selected && !groups.iter().any(|group| group.shared_at.contains(seller)) {
             records.add_entry(*record, contact.clone());
         }
     }

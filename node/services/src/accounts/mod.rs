@@ -606,7 +606,7 @@ impl<'a> AccountService<'a> {
         let next = account.address.next;
         let left = account.address.left.map(|left| left.email);
         for address in std::iter::once(account.email).chain(next).chain(left) {
-            Box::pin(erase_entries(self.replica, &address, Some(id))).await?;
+            Box::pin(erase_entries(self.replica, &address, id)).await?;
             queueing::delete_account_messages(self.replica, address, id).await?;
         }
         // This also covers data that an API key added just before its organization ended.

@@ -19,6 +19,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::Problem;
 use crate::customers::queries::email_records::{AccountRecords, AccountRecordsQuery};
+use crate::messaging::email_preferences::copy_venue_opt_outs;
 use crate::payments::gateway_jobs::{Checkpoint, decode};
 use crate::privacy::pending_erasures::update_record;
 use crate::reports::scope::OrganizerScope;
@@ -181,12 +182,13 @@ impl PendingEmailChange {
         listed: &[OrderId],
     ) -> Result<(), Problem> {
         let account = self.account;
+        copy_venue_opt_outs(replica, venue, &self.old_email, new_email.as_str()).await?;
         for batch in found.guest_orders.chunks(MAX_LISTED_RECORDS) {
             let command =
                 Command::JoinAccount { orders: batch.to_vec(), email: self.old_email.clone(), account };
             replica.submit_ledger(Request { key: None, command }).await?.result?;
         }
-        // This comes first, because a retry no longer finds the orders that have changed. It is never rejected.
+        // This precedes the change, because a retry no longer finds the orders that have changed. It is never rejected.
         for record in &found.records {
             let Some(order) = record.order() else { continue };
             let register =

@@ -14,7 +14,7 @@ use crate::imports::imported_buyers::find_imported_orders;
 use crate::messaging::queueing::queue_messages;
 
 /// The window in which repeated requests produce one message.
-const DEDUP_WINDOW_MS: u64 = 5 * 60_000;
+pub(crate) const DEDUP_WINDOW_MS: u64 = 5 * 60_000;
 
 /// Sends a password reset e-mail to the account registered under one of these spellings of an e-mail address,
 /// if there is one.

@@ -12,7 +12,8 @@ use crate::accounts::emails::{queue_password_notice, queue_second_factor_notice}
 use crate::accounts::{AccountPatch, Error, load_account, second_factor};
 use crate::context::quotas::Quotas;
 use crate::organizations::team;
-use crate::privacy::use_cases::preview_account_erasure;
+use crate::privacy::erasure::ErasureOptions;
+use crate::privacy::use_cases::{prepare_account_erasure, preview_account_erasure};
 use crate::{Problem, RequestContext, kinds};
 
 /// Returns the caller's account. Call it on the account's group.
@@ -68,15 +69,17 @@ pub async fn delete(
     password: Option<Password>,
 ) -> Result<Option<RetainedData>, Problem> {
     context.confirm(key).await?;
-    let may_read = context.accounts().read(context.account()?, id).is_ok();
-    if may_read {
-        context.selling().link_before_deletion(id).await?;
-    }
+    let account = context.accounts().read(context.account()?, id)?;
+    let data = prepare_account_erasure(context.selling(), &account).await?;
     let is_own = context.account_id() == Some(id);
     let retained = if is_own { preview_account_erasure(context.replica(), id).await } else { None };
     let teams = team::teams_of(context.node(), id);
     limited(context, password.is_some(), context.accounts().delete(context.account()?, id, password)).await?;
     context.outbox().trigger_anonymization();
+    let options = ErasureOptions { deleted_account: Some(id), ..ErasureOptions::default() };
+    if let Err(problem) = context.selling().erase_data(&data, options).await {
+        tracing::warn!(account = %id, code = problem.code(), "failed to erase all data of a deleted account; its pending erasure covers the guest data");
+    }
     team::after_account_deletion(context.node(), id, teams).await;
     Ok(retained)
 }

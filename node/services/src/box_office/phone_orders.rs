@@ -41,7 +41,19 @@ pub struct BasketLinkRequest {
     pub secret: Secret,
 }
 
-/// Creates or replaces a reservation's payment link, which is valid for `minutes`, and queues its e-mail.
+/// The recipient and the deadline of a reservation's payment link.
+pub struct ReservationLinkRequest {
+    /// The customer's e-mail address.
+    pub email: String,
+    /// See [`PaymentLinkRequest::has_marketing_consent`].
+    pub has_marketing_consent: bool,
+    /// The time to pay.
+    pub minutes: Parsed<u32>,
+    /// The link's secret, which is equal for retries.
+    pub secret: Secret,
+}
+
+/// Creates or replaces a reservation's payment link, and queues its e-mail.
 ///
 /// # Errors
 /// If the e-mail address is invalid, a quota is used up, or the reservation has ended or is being paid.
@@ -50,14 +62,14 @@ pub async fn send_payment_link(
     context: &RequestContext,
     key: Option<RequestKey>,
     id: HoldId,
-    email: &str,
-    minutes: Parsed<u32>,
-    secret: Secret,
+    request: ReservationLinkRequest,
     language: &str,
 ) -> Result<(PhoneOrder, bool), Problem> {
     let node = context.node();
     let staff = authorize(context, OfficeId::for_venue(id.partition()), StaffPermission::Counter)?;
-    let request = PaymentLinkRequest::new(id, email.to_owned(), staff.name, minutes?, secret);
+    let ReservationLinkRequest { email, has_marketing_consent, minutes, secret } = request;
+    let mut request = PaymentLinkRequest::new(id, email, staff.name, minutes?, secret);
+    request.has_marketing_consent = has_marketing_consent;
     let to = parse_recipient(&request.email)?;
     let order = link_quotas(node, id.partition(), &to).enforce(key, issue_link(node, key, request)).await?;
     Ok((order, queue_link(node, to, language, DirectSubject::PaymentLink(id), secret).await))

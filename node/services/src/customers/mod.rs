@@ -2,6 +2,7 @@
 
 pub mod actions;
 pub mod audiences;
+pub mod consent;
 pub mod contacts;
 mod detail_views;
 pub mod list;

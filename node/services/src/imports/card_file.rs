@@ -99,7 +99,7 @@ pub fn read_with_options(
     zone: &TimeZone,
     country: &str,
 ) -> Result<CardFile, String> {
-    let table = Table::<Field>::open(bytes, options.encoding, &options.columns)?;
+    let table = Table::<Field>::open(bytes, options.encoding_hints(country), &options.columns)?;
     let mut file = OrderFile::new(&table, options);
     file.lists_all_undecided = !options.is_interactive;
     file.inspect(&table, FIELD_NAMES, &[Field::Code, Field::Pin]);

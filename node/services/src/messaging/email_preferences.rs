@@ -175,6 +175,69 @@ pub async fn unsubscribe(replica: &Replica, at: MailboxId, topic: Topic) -> Resu
     submit_message_command(replica, Command::Refuse { at, topic }).await
 }
 
+/// Keeps a seller's unwanted e-mails stopped when that seller gives a person's bookings another e-mail address. Call it
+/// before the change. It is safe to repeat.
+///
+/// The old mailbox's opt-outs from all sellers are copied too, but only for this seller, who must not decide what the
+/// new mailbox gets from others.
+///
+/// # Errors
+/// If the group of either mailbox does not respond.
+#[compile_once]
+pub(crate) async fn copy_seller_opt_outs(
+    replica: &Replica,
+    seller: OrganizationId,
+    from: &str,
+    to: &str,
+) -> Result<(), Failure> {
+    let Some((from, to)) = changed_mailboxes(from, to) else { return Ok(()) };
+    let target = seller_mailbox(to, seller);
+    add_seller_topics(replica, seller_mailbox(from, seller), target).await?;
+    add_seller_topics(replica, from, target).await
+}
+
+/// Copies the opt-outs from each seller at a venue to an account's new e-mail address. Call it before the account's
+/// bookings there follow. It is safe to repeat.
+///
+/// # Errors
+/// If the group of either mailbox does not respond.
+pub(crate) async fn copy_venue_opt_outs(
+    replica: &Replica,
+    venue: u32,
+    from: &str,
+    to: &str,
+) -> Result<(), Failure> {
+    let Some((from, to)) = changed_mailboxes(from, to) else { return Ok(()) };
+    let sellers: Vec<OrganizationId> = replica
+        .catalog_cache()
+        .read()
+        .sellers_and_venues()
+        .filter_map(|(seller, at)| (at.partition() == venue).then_some(seller))
+        .collect();
+    for seller in sellers {
+        add_seller_topics(replica, seller_mailbox(from, seller), seller_mailbox(to, seller)).await?;
+    }
+    Ok(())
+}
+
+/// Returns `None` if both texts name one mailbox, or if either is no e-mail address.
+fn changed_mailboxes(from: &str, to: &str) -> Option<(MailboxId, MailboxId)> {
+    let from = MailboxId::from_email(&from.parse::<EmailAddress>().ok()?);
+    let to = MailboxId::from_email(&to.parse::<EmailAddress>().ok()?);
+    (from != to).then_some((from, to))
+}
+
+/// Unsubscribes `to` from the [`SELLER_TOPICS`] that `from` has stopped. It never resubscribes.
+async fn add_seller_topics(replica: &Replica, from: MailboxId, to: MailboxId) -> Result<(), Failure> {
+    let stopped = fetch_opt_outs(replica, from, None).await?;
+    for topic in SELLER_TOPICS {
+        if stopped.has(topic) {
+            unsubscribe(replica, to, topic).await?;
+        }
+    }
+    Ok(())
+}
+
 /// Copies an account's opt-outs to its new e-mail address before the change, so that no unwanted e-mail is
 /// sent there.
 ///

@@ -30,6 +30,7 @@ use crate::accounting::documents::may_need_invoice;
 use crate::messaging::notice_scope::{concerned_performance, is_paid_with_later_refund};
 use crate::messaging::queueing::{MessageFanout, UnresponsiveShards};
 use crate::outbox::{Outbox, RetryBackoff};
+use crate::packages::subscriber_notices::copy_to_subscribers;
 
 /// The maximum number of notifications queued in memory. Further ones stay in the task table.
 pub(crate) const QUEUE_CAPACITY: usize = 4_096;
@@ -240,6 +241,7 @@ impl Outbox {
         let notified =
             drafted.iter().filter(|(_noticed, draft)| is_queued(draft)).map(|(noticed, _draft)| *noticed);
         let notified: Vec<&NotificationTask> = notified.collect();
+        left.extend(self.queue_subscriber_copies(some, &orders).await);
         // E-mails go before webhooks, because customers are waiting for their tickets.
         left.extend(self.queue_webhook_events(notified.iter().copied(), &orders, silence).await);
         left.extend(self.queue_refund_alerts(some, &orders, silence).await);
@@ -249,6 +251,23 @@ impl Outbox {
             self.0.notices_left.store(true, Ordering::Release);
         }
         self.finish_tasks(finished).await;
+    }
+
+    /// Returns the tasks to retry.
+    async fn queue_subscriber_copies(
+        &self,
+        tasks: &[NotificationTask],
+        orders: &BTreeMap<OrderId, Order>,
+    ) -> Vec<u64> {
+        let copies = tasks.iter().map(|task| async move {
+            let NotificationContent::Notice { order, notice } = task.said else { return None };
+            let orders = std::slice::from_ref(orders.get(&order)?);
+            copy_to_subscribers(&self.0.replica, orders, notice, task.index)
+                .await
+                .err()
+                .map(|_failure| task.number)
+        });
+        join_all(copies).await.into_iter().flatten().collect()
     }
 
     /// Sets the performance that the message's in-app notification names.
@@ -332,15 +351,21 @@ impl Outbox {
                 match read.and_then(|state| {
                     Ok(state.ledger()?.performance_orders(performance, after, ORDER_BATCH_SIZE)?)
                 }) {
-                    Ok(orders) => {
-                        let has = |order: &&Order| order.valid_tickets().next().is_some();
+                    Ok(mut orders) => {
+                        after = orders.last().map(|order| order.id);
+                        let is_last_batch = orders.len() < ORDER_BATCH_SIZE;
+                        orders.retain(|order| order.valid_tickets().next().is_some());
                         let messages = |order| holder_messages(order, notices, index);
-                        let drafts = orders.iter().filter(has).flat_map(messages).collect();
+                        let drafts = orders.iter().flat_map(messages).collect();
                         fanout.enqueue(&self.0.replica, drafts).await;
-                        if orders.len() < ORDER_BATCH_SIZE {
+                        if let Err(failure) =
+                            copy_to_subscribers(&self.0.replica, &orders, notices.0, index).await
+                        {
+                            fanout.record_failure(failure);
+                        }
+                        if is_last_batch {
                             break;
                         }
-                        after = orders.last().map(|order| order.id);
                     }
                     Err(error) => {
                         fanout.record_failure(error);

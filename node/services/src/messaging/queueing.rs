@@ -218,7 +218,7 @@ impl ShardProgress {
     }
 }
 
-async fn with_timeout(
+pub(crate) async fn with_timeout(
     answer_max: Duration,
     asked: impl Future<Output = Result<(), Failure>>,
 ) -> Result<(), Failure> {

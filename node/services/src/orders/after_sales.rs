@@ -4,11 +4,13 @@ use marquee_cluster::audit_notes;
 use marquee_compile_once::compile_once;
 use marquee_ledger::command::{BuyerChange, Cancellation, Secret};
 use marquee_ledger::orders::answers::AnswerCorrection;
+use marquee_ledger::orders::buyer_change::BuyerChangeKind;
 use marquee_ledger::orders::order::Buyer;
 use marquee_ledger::{Command, Order, OrderId, RequestKey};
 use marquee_state::organizations::Permission;
 
 use super::access::{ActingAs, authorize_order};
+use super::buyer_change::has_handovers;
 use crate::context::quotas::Quotas;
 use crate::messaging::email_delivery;
 use crate::sales::input::{validate_contact, validate_reason, validate_required_reason};
@@ -53,54 +55,6 @@ pub async fn withdraw_basket(
     };
     context.selling().submit_cancellation(key, cancellation).await?;
     Ok(())
-}
-
-/// A change of an order's buyer by staff. Fields that are `None` keep their values.
-#[derive(Default)]
-pub struct BuyerEdit {
-    /// The name on the tickets.
-    pub name: Option<String>,
-    /// The e-mail address that receives the tickets.
-    pub email: Option<String>,
-    /// Whether to detach the order from the buyer's account.
-    pub leaves_account: bool,
-    /// The required reason, for the order's history.
-    pub reason: String,
-}
-
-impl BuyerEdit {
-    /// Validates the change and returns the new buyer and the reason.
-    ///
-    /// # Errors
-    /// `invalid` with a pointer to the field.
-    pub fn validate(&self, order: &Order) -> Result<(Buyer, String), Problem> {
-        let before = &order.buyer;
-        let reason = validate_required_reason(&self.reason)?;
-        let name = self.name.clone().unwrap_or_else(|| before.name.clone());
-        let account = before.account.filter(|_account| !self.leaves_account);
-        // Deleting an account clears the buyer's language, so fall back to English.
-        let language = if before.language.is_empty() { "en".to_owned() } else { before.language.clone() };
-        let changed = validate_contact(self.email.as_ref().unwrap_or(&before.email), Some(name))?;
-        Ok((Buyer { account, language, ..changed }, reason))
-    }
-}
-
-/// Changes an order's buyer and e-mails the tickets. `secret` becomes the order's token.
-///
-/// # Errors
-/// If the caller is not authorized, the input is invalid, or the ledger rejects the change.
-#[compile_once]
-pub async fn change_buyer(
-    context: &RequestContext,
-    key: Option<RequestKey>,
-    secret: Secret,
-    id: OrderId,
-    edit: &BuyerEdit,
-) -> Result<(), Problem> {
-    let (order, _role) = authorize_order(context, id, ActingAs::Seller, &[Permission::EditOrders])?;
-    let (buyer, reason) = edit.validate(&order)?;
-    let change = BuyerChange { order: id, buyer, secret, reason, by: context.account_id() };
-    Ok(context.selling().change_buyer(key, change).await?)
 }
 
 /// Changes the listed answers to an order's checkout questions. An empty answer is removed.
@@ -175,10 +129,11 @@ pub async fn correct_email(
     let order = order
         .filter(|order| may_correct_email(context, order, proof))
         .ok_or_else(|| Problem::not_found("order"))?;
+    let kind = has_handovers(context.replica(), &order).then_some(BuyerChangeKind::CORRECTION);
     // The owner of the mistyped e-mail address may have an account that the order has joined.
     let buyer = Buyer { account: None, email: validate_contact(email, None)?.email, ..order.buyer };
     let quotas = Quotas::for_buyer_correction(context.node(), context.buyer_network(), &buyer).await;
-    let change = BuyerChange { order: order.id, buyer, secret, reason: String::new(), by: None };
+    let change = BuyerChange { order: order.id, buyer, secret, reason: String::new(), by: None, kind };
     quotas.enforce(key, async { Ok(context.selling().correct_buyer(key, change).await?) }).await
 }
 

@@ -19,9 +19,6 @@ use moka::sync::Cache;
 use super::account_lists::GROUP_TIMEOUT;
 use crate::imports::imported_buyers::find_imported_orders;
 use crate::messaging::queries::GuestOrdersQuery;
-use crate::packages::SubscriberData;
-use crate::privacy::pending_erasures::store_pending_erasure;
-use crate::privacy::platform_erasure::ErasureRequest;
 use crate::sales::SalesService;
 
 /// The number of bookings that are read and linked at a time, newest first.
@@ -61,15 +58,14 @@ impl SalesService {
         }
     }
 
-    /// Links an account's guest bookings, so that its deletion erases them. Stores a pending erasure for the venues
-    /// that do not respond or have its renewals or customers. After an error, the account must not be deleted, because bookings could
-    /// be missed.
+    /// Links an account's guest bookings, so that its deletion erases them, and returns the venues that did not respond.
+    /// After an error, the account must not be deleted, because bookings could be missed.
     #[compile_once]
-    pub(crate) async fn link_before_deletion(&self, id: AccountId) -> Result<(), Failure> {
+    pub(crate) async fn link_before_deletion(&self, id: AccountId) -> Result<BTreeSet<u32>, Failure> {
         if !self.0.settings.load().writes {
-            return Ok(());
+            return Ok(BTreeSet::new());
         }
-        let Some(email) = self.verified_email(id).await? else { return Ok(()) };
+        let Some(email) = self.verified_email(id).await? else { return Ok(BTreeSet::new()) };
         let (mut orders, gaps) = find_imported_orders(&self.0.replica, &email, true).await;
         let mut missed_venues = gaps.unreachable.clone();
         if gaps.is_indexing {
@@ -82,24 +78,7 @@ impl SalesService {
         orders.sort_unstable();
         orders.dedup();
         missed_venues.extend(self.link_new_orders(id, &email, orders, GROUP_TIMEOUT).await?);
-        let mut selection = self.seller_selection(None);
-        selection.venues.retain(|venue| !missed_venues.contains(venue));
-        let subscriber = SubscriberData::find(&self.0.replica, &selection, &email).await;
-        missed_venues.extend(subscriber.unavailable);
-        selection.venues.retain(|venue| !missed_venues.contains(venue));
-        let request = ErasureRequest::Account(id, self.0.replica.now_ms());
-        let (customers, unreachable) = self.customers_to_erase(&selection, &email, request).await;
-        missed_venues.extend(unreachable);
-        if !missed_venues.is_empty() {
-            tracing::warn!(account = %id, venues = ?missed_venues, "failed to search some venues for an account's guest orders; will erase them when the venues respond");
-        }
-        // The deletion can still be rejected, which must not cost a subscriber their seats.
-        missed_venues.extend(subscriber.renewals.iter().map(|(package, _renewal)| package.id.partition()));
-        missed_venues.extend(customers.iter().map(|found| found.customer.id.partition()));
-        if missed_venues.is_empty() {
-            return Ok(());
-        }
-        store_pending_erasure(&self.0.replica, id, &email, missed_venues).await
+        Ok(missed_venues)
     }
 
     async fn try_link_guest_orders(&self, id: AccountId) -> Result<(), Failure> {

@@ -3,6 +3,7 @@
 pub mod access;
 pub mod account_lists;
 pub mod after_sales;
+pub mod buyer_change;
 pub(crate) mod guest_linking;
 pub mod history;
 pub mod lifecycle;

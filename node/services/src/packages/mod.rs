@@ -3,11 +3,11 @@
 mod holds;
 mod impact;
 mod lookup;
-mod personal_data;
 pub mod queries;
 pub mod renewal_notices;
 mod renewals;
 pub mod seat_moves;
+pub mod subscriber_notices;
 mod subscribers;
 
 use std::time::Duration;
@@ -25,7 +25,6 @@ use marquee_state::keys::random_bytes;
 use marquee_state::organizations::{Capability, Denial, Grant, Permission, Resource};
 use marquee_state::partition::Partition;
 use moka::sync::Cache;
-pub(crate) use personal_data::SubscriberData;
 use queries::PackagesQuery;
 pub(crate) use renewals::advance_renewals;
 pub use renewals::{

@@ -1,63 +1,65 @@
-//! Erasure on request: of one person in an order, or of all guest bookings of an e-mail address.
+//! Erases the records of a [`PersonalData`], for every kind of request.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::time::Duration;
 
-use futures_util::future::join_all;
-use marquee_cluster::queries::indexed::Gaps;
-use marquee_cluster::replica::Failure;
+use marquee_cluster::replica::Replica;
 use marquee_compile_once::compile_once;
-use marquee_ledger::orders::order::Buyer;
+use marquee_ledger::customers::contact_records::CustomerRecord;
+use marquee_ledger::customers::{CustomerAction, CustomerCommand, CustomerRef, MAX_LISTED_RECORDS};
+use marquee_ledger::packages::PackageAction;
 use marquee_ledger::privacy::erasure::{Erasure, ErasureObstacle, ErasureScope};
-use marquee_ledger::{Command, Order, OrderId, Outcome, PerformanceId, Refusal, VenueId};
-use marquee_replication::GroupId;
-use marquee_state::accounts::{EmailAddress, shard_of};
-use marquee_state::messages::{self, has_email};
-use marquee_state::partition::Partition;
-use marquee_state::support;
+use marquee_ledger::{
+    AccountId, Command, Order, OrderId, Outcome, PerformanceId, Refusal, RequestKey, levels,
+};
+use marquee_state::accounts::EmailAddress;
+use marquee_state::messages::{self, MailboxId, WaitlistMember};
+use marquee_state::wallets::{Device, RegistrationKey};
+use marquee_state::{support, wallets};
 
-use super::platform_erasure::ErasureRequest;
-use crate::messaging::queries::GuestOrdersQuery;
-use crate::orders::queries::order_list::OrderFilter;
-use crate::orders::search::keywords::Keywords;
-use crate::orders::search::order_search::{OrderSearchQuery, START_CURSOR};
-use crate::packages::SubscriberData;
-use crate::reports::scope::OrganizerScope;
+use super::erased_people::remember_erased_people;
+use super::inventory::{
+    EmailRecords, PersonalData, SearchGaps, StoredRenewal, StoredReservation, WaitingPerson,
+};
+use super::subjects::MailboxRequest;
+use crate::customers::actions::submit;
+use crate::messaging::queueing::submit_message_command;
 use crate::sales::{SalesError, SalesService};
-use crate::waitlist::offers::erase_entries;
+use crate::waitlist::offers::leave;
+use crate::{Problem, kinds, packages};
 
-/// The number of erased orders after which a request stops. Deferred orders do not count, so a repeat gets past them.
-const ERASED_ORDERS_MAX: usize = 1_000;
-/// The number of orders per query.
-const READ_BATCH_SIZE: usize = 200;
-/// How long a read waits for a group before its venues count as unavailable.
-const READ_TIMEOUT: Duration = Duration::from_secs(5);
-
-/// The result of erasing the guest bookings of an e-mail address.
+/// The result of an erasure.
 #[derive(Debug, Default)]
-pub struct GuestErasure {
-    /// The orders from which the guest was erased.
-    pub erased: Vec<OrderId>,
-    /// The orders that keep the guest's data until their obstacle ends.
-    pub deferred: Vec<(OrderId, ErasureObstacle)>,
-    /// Whether data may remain, because there are more orders than one request processes, or a venue did not respond.
-    pub has_more: bool,
+pub struct ErasureOutcome {
+    /// The orders from which the person was erased.
+    pub erased: BTreeSet<OrderId>,
+    /// The orders that keep the person's data until their obstacle ends.
+    pub deferred: BTreeMap<OrderId, ErasureObstacle>,
+    /// The places that were skipped. No request is stored for them.
+    pub gaps: SearchGaps,
 }
 
-/// A [`GuestErasure`] with the venues that it had to skip.
-#[derive(Debug)]
-pub struct GuestErasureReport {
-    /// The result at the venues that responded.
-    pub erasure: GuestErasure,
-    /// The venues whose orders could not be read. No request is stored for them, so the caller must repeat it.
-    pub unavailable_venues: Vec<VenueId>,
+/// The particulars of one request.
+#[derive(Clone, Copy, Default)]
+pub(crate) struct ErasureOptions {
+    /// The idempotency key of the last command.
+    pub(crate) key: Option<RequestKey>,
+    /// The record by which the request names the person. It is erased as late as possible, so that a failed request
+    /// can be repeated.
+    pub(crate) named: Option<CustomerRecord>,
+    /// An account whose deletion already erases it from its orders and tickets.
+    pub(crate) deleted_account: Option<AccountId>,
+    /// Whether the request covers only one purchase or ticket, so that later imports still include the person.
+    pub(crate) is_partial: bool,
 }
 
-/// The orders that may have an e-mail address, and the numbers of the venues that did not respond.
-#[derive(Default)]
-pub(crate) struct Candidates {
-    pub(crate) orders: Vec<OrderId>,
-    pub(crate) unavailable: BTreeSet<u32>,
+/// One ledger command. A restore repeats each from the archive and may lose the links of customers, so together they
+/// name every order and renewal.
+enum Step<'a> {
+    Reservation(&'a StoredReservation),
+    Renewal(&'a StoredRenewal),
+    /// Orders of one venue that have the same scope.
+    Orders(&'a [&'a Order]),
+    Customer(&'a CustomerCommand),
 }
 
 impl SalesService {
@@ -91,211 +93,212 @@ impl SalesService {
         Ok(Some(obstacle.unwrap_or(ErasureObstacle::Invoice)))
     }
 
-    /// Erases a guest from all orders, as buyer, ticket holder or recipient of a transfer, and deletes their support
-    /// conversations, season ticket renewals and customer records. Orders are found through the e-mails sent about them.
-    /// All orders are searched as well, because
-    /// an import sends no e-mail. A venue that does not respond is skipped, which sets [`GuestErasure::has_more`].
+    /// Erases all data of the guest who has an e-mail address, for support. Venues that do not respond are skipped.
     ///
     /// # Errors
-    /// If the e-mail address's group does not respond, or a venue fails during the erasure. Each order is erased
-    /// completely or not at all, and a retry does the rest.
-    pub async fn erase_guest(&self, email: &EmailAddress) -> Result<GuestErasure, SalesError> {
-        Ok(self.erase_guest_with_report(email).await?.erasure)
-    }
-
-    /// Like [`erase_guest`](Self::erase_guest), but also returns the venues that were skipped.
+    /// If the e-mail address's group does not respond, or a group fails during the erasure. A retry does the rest.
     #[compile_once]
-    pub(crate) async fn erase_guest_with_report(
-        &self,
-        email: &EmailAddress,
-    ) -> Result<GuestErasureReport, SalesError> {
-        let replica = &self.0.replica;
-        let context = self.0.replica.context();
-        let shard = context.owning_group(Partition::Shard(shard_of(email)), replica.id());
-        let query = GuestOrdersQuery { of: email.clone(), limit: usize::MAX };
-        let mut found = Candidates { orders: context.query(shard, query).await?, ..Candidates::default() };
-        Box::pin(self.search_for_email(email, &mut found)).await;
-        let Candidates { orders: mut ids, mut unavailable } = found;
-        ids.sort_unstable();
-        ids.dedup();
-        let mut erasure = GuestErasure::default();
-        for batch in ids.chunks(READ_BATCH_SIZE) {
-            if erasure.erased.len() >= ERASED_ORDERS_MAX {
-                erasure.has_more = true;
-                break;
-            }
-            let mut batch = batch.to_vec();
-            batch.retain(|id| !unavailable.contains(&id.partition()));
-            let read = context.reachable_orders(replica.id(), &batch, READ_TIMEOUT).await;
-            unavailable.extend(read.unavailable.iter().map(|id| id.partition()));
-            for (order, _receipt) in read.orders {
-                self.erase_guest_from(&order, email, &mut erasure).await?;
-            }
-        }
-        let mut selection = self.seller_selection(None);
-        selection.venues.retain(|venue| !unavailable.contains(venue));
-        let mut subscriber = SubscriberData::find(replica, &selection, email).await;
-        subscriber.renewals.retain(|(_package, renewal)| renewal.buyer.account.is_none());
-        unavailable.extend(subscriber.erase(replica).await);
-        selection.venues.retain(|venue| !unavailable.contains(venue));
-        unavailable.extend(
-            self.erase_customers_by_email(&selection, email, ErasureRequest::Guest, &mut erasure).await,
-        );
-        // Neither command is ever rejected.
-        _ = Box::pin(replica.submit_support(None, support::Command::forget_guest(email.clone()))).await?;
-        // A repeat finds the waitlist entries through the messages, so those stay until the entries are gone.
-        if let Err(failure) = Box::pin(erase_entries(replica, email, None)).await {
-            tracing::warn!(%failure, "failed to erase a guest's waitlist entries; the request must be repeated");
-            erasure.has_more = true;
-        } else {
-            _ = Box::pin(replica.submit_messages(messages::Command::forget_recipient(email, None))).await?;
-        }
-        erasure.has_more |= !unavailable.is_empty();
-        let catalog = replica.catalog_cache().read();
-        let unavailable_venues =
-            unavailable.into_iter().filter_map(|number| Some(catalog.venue_by_number(number)?.id)).collect();
-        Ok(GuestErasureReport { erasure, unavailable_venues })
+    pub async fn erase_guest(&self, email: &EmailAddress) -> Result<ErasureOutcome, Problem> {
+        let data = self.find_guest_data(email, self.seller_selection(None), MailboxRequest::Support).await?;
+        self.erase_data(&data, ErasureOptions::default()).await
     }
 
-    /// Erases a guest from one order, and adds the outcome to `erasure`.
-    async fn erase_guest_from(
-        &self,
-        order: &Order,
-        email: &EmailAddress,
-        erasure: &mut GuestErasure,
-    ) -> Result<(), SalesError> {
-        let scopes = guest_scopes(order, email);
-        if !order.people().any(|who| has_email(who, email)) {
-            // A former buyer or holder is left only in the e-mail records. The command is never rejected.
-            let command = messages::Command::forget_recipient(email, Some(order.id));
-            _ = self.0.replica.submit_messages(command).await?;
-        }
-        let mut obstacle = None;
-        for scope in &scopes {
-            obstacle = obstacle.or(Box::pin(self.erase(order, *scope)).await?);
-        }
-        match obstacle {
-            Some(obstacle) => erasure.deferred.push((order.id, obstacle)),
-            None if scopes.is_empty() => {}
-            None => erasure.erased.push(order.id),
-        }
-        Ok(())
-    }
-
-    /// Adds all orders that have an e-mail address to `found`. An erasure must miss none, so it scans the gaps of the
-    /// sales index.
-    async fn search_for_email(&self, email: &EmailAddress, found: &mut Candidates) {
-        let selection = OrganizerScope::All.selection(&self.0.replica.catalog_cache().read());
-        let filter = OrderFilter::matching(email.as_str());
-        let mut cursor = None;
-        let mut gaps = Gaps::default();
-        loop {
-            let page = self.list_orders(&selection, &filter, cursor, READ_BATCH_SIZE).await;
-            for order in &page.orders {
-                found
-                    .orders
-                    .extend(order.people().any(|person| has_email(person, email)).then_some(order.id));
-            }
-            gaps.merge(page.gaps);
-            cursor = page.next;
-            if cursor.is_none() {
-                break;
-            }
-        }
-        if !gaps.is_empty() {
-            let scanned = self.scan_gaps(email, &gaps).await;
-            found.orders.extend(scanned.orders);
-            found.unavailable.extend(scanned.unavailable);
-        }
-    }
-
-    /// Reads all orders that the sales index may lack, to find those with an e-mail address.
-    pub(crate) async fn scan_gaps(&self, email: &EmailAddress, gaps: &Gaps) -> Candidates {
-        let scans = self.performances_in_gaps(gaps).into_values();
-        let mut found = Candidates::default();
-        for scanned in join_all(scans.map(|venues| self.scan_group(email, venues))).await {
-            found.orders.extend(scanned.orders);
-            found.unavailable.extend(scanned.unavailable);
-        }
-        found
-    }
-
-    /// Returns the performances whose orders the sales index may lack, by group and venue.
-    fn performances_in_gaps(&self, gaps: &Gaps) -> BTreeMap<GroupId, BTreeMap<u32, Vec<PerformanceId>>> {
-        let replica = &self.0.replica;
-        let mut by_venue: BTreeMap<u32, Vec<PerformanceId>> = BTreeMap::new();
-        {
-            let catalog = replica.catalog_cache().read();
-            // Drafts and planned performances can have imported orders.
-            for id in catalog.performance_ids(None) {
-                by_venue.entry(id.partition()).or_default().push(id);
-            }
-        }
-        by_venue.retain(|venue, _performances| gaps.is_indexing || gaps.unreachable.contains(venue));
-        let mut by_group: BTreeMap<GroupId, BTreeMap<u32, Vec<PerformanceId>>> = BTreeMap::new();
-        for (venue, performances) in by_venue {
-            let group = replica.context().owning_group(Partition::Venue(venue), replica.id());
-            by_group.entry(group).or_default().insert(venue, performances);
-        }
-        by_group
-    }
-
-    /// Scans the venues of one group. After a failure, the remaining venues count as unavailable too.
+    /// Erases every listed record. The orders come late, because they lead to the other records.
+    ///
+    /// # Errors
+    /// If a group fails, or the customer has changed since the review. The earlier steps stay done. During a rolling
+    /// upgrade, a list with a single reservation fails with `update-unfinished` before the first step.
     #[compile_once]
-    async fn scan_group(
+    pub(crate) async fn erase_data(
         &self,
-        email: &EmailAddress,
-        venues: BTreeMap<u32, Vec<PerformanceId>>,
-    ) -> Candidates {
-        let mut found = Candidates::default();
-        for (venue, performances) in venues {
-            if !found.unavailable.is_empty() {
-                found.unavailable.insert(venue);
-            } else if let Err(failure) = self.scan_venue(email, performances, &mut found.orders).await {
-                tracing::debug!(venue, %failure, "failed to search a venue for a guest; reporting it as unavailable");
-                found.unavailable.insert(venue);
-            }
+        data: &PersonalData,
+        options: ErasureOptions,
+    ) -> Result<ErasureOutcome, Problem> {
+        let PersonalData {
+            orders,
+            received_tickets,
+            donations,
+            renewals,
+            reservations,
+            customers,
+            conversations,
+            waitlist_entries,
+            wallet_passes,
+            email_records,
+            kept_customers: _,
+            gaps,
+        } = data;
+        let replica = &self.0.replica;
+        let is_left = |account: Option<AccountId>| account.is_none() || account != options.deleted_account;
+        let mut outcome = ErasureOutcome { gaps: gaps.clone(), ..ErasureOutcome::default() };
+
+        let is_erased = |id| customers.iter().any(|stored| stored.customer.id == id && stored.is_erased());
+        let reservations: Vec<&StoredReservation> =
+            reservations.iter().filter(|held| !held.customer.is_some_and(is_erased)).collect();
+        if !reservations.is_empty() && replica.feature_level() < levels::COMPLETE_ERASURES {
+            return Err(Problem::new(kinds::UPDATE_UNFINISHED));
         }
-        found
+        if !options.is_partial {
+            remember_erased_people(replica, data.identities(self)).await?;
+        }
+        for thread in conversations {
+            // The command is never rejected.
+            _ = replica
+                .submit_support(None, support::Command::Remove { conversation: thread.conversation.id })
+                .await?;
+        }
+        for (performance, entry) in waitlist_entries {
+            leave_waitlist(replica, *performance, entry).await?;
+        }
+        unregister_devices(replica, wallet_passes).await?;
+        for ticket in received_tickets.iter().filter(|ticket| is_left(ticket.person.account)) {
+            outcome.add(ticket.order.id, self.erase(&ticket.order, ticket.scope).await?);
+        }
+        for donor in donations {
+            self.erase_donor(donor).await?;
+            outcome.add(donor.order, None);
+        }
+
+        let mut orders: Vec<&Order> =
+            orders.iter().chain(customers.iter().flat_map(|stored| &stored.other_orders)).collect();
+        orders.retain(|order| is_left(order.buyer.account));
+        let named = orders.iter().find(|order| options.named == Some(CustomerRecord::Order(order.id)));
+        let named_purchase = named.map(|order| order.purchase_id());
+        orders.sort_by_key(|order| (order.id.partition(), Some(order.purchase_id()) == named_purchase));
+        let commands: Vec<&CustomerCommand> =
+            customers.iter().filter_map(|stored| stored.erasure.as_ref()).collect();
+        let mut steps: Vec<Step<'_>> = Vec::new();
+        steps.extend(reservations.into_iter().map(Step::Reservation));
+        steps.extend(renewals.iter().map(Step::Renewal));
+        let batches = orders.chunk_by(|one, next| {
+            one.id.partition() == next.id.partition()
+                && one.buyer_erasure_scope() == next.buyer_erasure_scope()
+        });
+        steps.extend(batches.flat_map(|batch| batch.chunks(MAX_LISTED_RECORDS)).map(Step::Orders));
+        steps.extend(commands.into_iter().map(Step::Customer));
+        steps.sort_by_key(|step| step.position(options.named));
+        for (index, step) in steps.iter().enumerate() {
+            self.submit_step(step, options.key.filter(|_key| index + 1 == steps.len()), &mut outcome).await?;
+        }
+
+        if let Some(records) = email_records {
+            forget_mailbox(replica, records).await?;
+        }
+        Ok(outcome)
     }
 
-    /// Adds a venue's orders that have an e-mail address to `found`. They may include similar ones.
-    async fn scan_venue(
+    #[compile_once]
+    async fn submit_step(
         &self,
-        email: &EmailAddress,
-        performances: Vec<PerformanceId>,
-        found: &mut Vec<OrderId>,
-    ) -> Result<(), Failure> {
+        step: &Step<'_>,
+        key: Option<RequestKey>,
+        outcome: &mut ErasureOutcome,
+    ) -> Result<(), Problem> {
         let replica = &self.0.replica;
-        let words = Keywords::new(email.as_str());
-        let mut query = OrderSearchQuery { performances, after: START_CURSOR, words, limit: READ_BATCH_SIZE };
-        while let Some(first) = query.performances.first().copied() {
-            let read = replica.context().query_performances(replica.id(), first, &query);
-            let page =
-                tokio::time::timeout(READ_TIMEOUT, read).await.unwrap_or(Err(Failure::OutcomeUnknown))?;
-            found.extend(page.orders.iter().map(|order| order.id));
-            let Some((performance, after)) = page.next else { break };
-            let done = query.performances.iter().take_while(|id| **id != performance).count();
-            query.performances.drain(..done);
-            query.after = after;
+        match *step {
+            Step::Reservation(held) => {
+                let record = CustomerRef::Record(CustomerRecord::Reservation(held.performance, held.id));
+                submit(
+                    replica,
+                    key,
+                    CustomerCommand::new(held.seller, record, CustomerAction::EraseReservation),
+                )
+                .await?;
+            }
+            Step::Renewal(renewal) => {
+                packages::submit(replica, key, renewal.package, PackageAction::Erase(renewal.id)).await?;
+            }
+            Step::Orders(orders) => {
+                let erasure = Some(Erasure { scope: orders[0].buyer_erasure_scope(), invoices_before_ms: 0 });
+                let ids = orders.iter().map(|order| order.id).collect();
+                let result =
+                    self.submit(key, Command::Anonymise { orders: ids, account: None, erasure }).await?;
+                if matches!(result, Outcome::Treated { count } if count as usize == orders.len()) {
+                    orders.iter().for_each(|order| outcome.add(order.id, None));
+                    return Ok(());
+                }
+                // The count does not say which orders were deferred.
+                for order in orders {
+                    outcome.add(order.id, self.erase(order, order.buyer_erasure_scope()).await?);
+                }
+            }
+            Step::Customer(command) => match submit(replica, key, command.clone()).await {
+                // Below feature level 23, the ledger cannot check a review.
+                Err(problem) if problem.code() == kinds::UPDATE_UNFINISHED.code => {
+                    submit(replica, key, command.clone().with_review(None)).await?;
+                }
+                result => _ = result?,
+            },
         }
         Ok(())
     }
 }
 
-/// Returns the scopes that erase a guest from an order.
-fn guest_scopes(order: &Order, email: &EmailAddress) -> Vec<ErasureScope> {
-    let is_guest = |who: &Buyer| who.account.is_none() && has_email(who, email);
-    let mut scopes = Vec::new();
-    for (ticket, known) in (0..=u8::MAX).zip(&order.tickets) {
-        let serial = known.serial;
-        if known.offered.as_ref().is_some_and(is_guest) {
-            scopes.push(ErasureScope::Recipient { ticket, serial });
-        }
-        if known.transferred.as_ref().is_some_and(|transferred| is_guest(&transferred.holder)) {
-            scopes.push(order.holder_erasure_scope(ticket));
+impl ErasureOutcome {
+    /// Lists an order once. An obstacle outranks an earlier success.
+    pub(crate) fn add(&mut self, order: OrderId, obstacle: Option<ErasureObstacle>) {
+        if let Some(obstacle) = obstacle {
+            self.erased.remove(&order);
+            self.deferred.insert(order, obstacle);
+        } else if !self.deferred.contains_key(&order) {
+            self.erased.insert(order);
         }
     }
-    scopes.extend(is_guest(&order.buyer).then(|| order.buyer_erasure_scope()));
-    scopes
+}
+
+impl Step<'_> {
+    /// Returns the sort key. The venue of the `named` record comes last, and within a venue the customers do.
+    fn position(&self, named: Option<CustomerRecord>) -> (bool, u32, u8) {
+        let (venue, rank) = match *self {
+            Self::Reservation(held) => (held.id.partition(), 0),
+            Self::Renewal(renewal) => {
+                let is_named = named == Some(CustomerRecord::Renewal(renewal.package, renewal.id));
+                (renewal.package.partition(), if is_named { 2 } else { 0 })
+            }
+            Self::Orders(orders) => (orders[0].id.partition(), 1),
+            Self::Customer(command) => (command.venue(), 3),
+        };
+        (named.is_some_and(|record| record.partition() == venue), venue, rank)
+    }
+}
+
+async fn leave_waitlist(
+    replica: &Replica,
+    performance: PerformanceId,
+    entry: &WaitingPerson,
+) -> Result<(), Problem> {
+    let command = match entry {
+        WaitingPerson::Party(party) => return Ok(leave(replica, performance, party.token()).await?),
+        WaitingPerson::Notified(entry) => match &entry.who {
+            WaitlistMember::Account(_) => {
+                messages::Command::Unwish { performance, who: vec![entry.who.clone()] }
+            }
+            // Unlike `Unwish`, this keeps the e-mail address out of the log.
+            WaitlistMember::Guest(email) => {
+                messages::Command::ForgetWaitingGuest { performance, at: MailboxId::from_email(email) }
+            }
+        },
+    };
+    Ok(submit_message_command(replica, command).await?)
+}
+
+/// A Google registration names no device. It must stay, so that the next update removes the name from Google's copy.
+async fn unregister_devices(replica: &Replica, passes: &[RegistrationKey]) -> Result<(), Problem> {
+    let devices: Vec<RegistrationKey> =
+        passes.iter().filter(|key| key.device != Device::Google).cloned().collect();
+    for batch in devices.chunks(MAX_LISTED_RECORDS) {
+        // The command is never rejected.
+        _ = replica.submit(None, wallets::Command::Unregister(batch.to_vec())).await?;
+    }
+    Ok(())
+}
+
+async fn forget_mailbox(replica: &Replica, records: &EmailRecords) -> Result<(), Problem> {
+    let EmailRecords { to, former_orders } = records;
+    // This also deletes the conversations that the search could not list. It is never rejected.
+    _ = replica.submit_support(None, support::Command::forget_guest(to.clone())).await?;
+    for order in former_orders.iter().copied().map(Some).chain([None]) {
+        submit_message_command(replica, messages::Command::forget_recipient(to, order)).await?;
+    }
+    Ok(())
 }

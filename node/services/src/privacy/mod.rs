@@ -1,8 +1,16 @@
-//! Erasure of personal data, on request and after the retention period.
+//! The download and the erasure of personal data, and its retention period.
+//!
+//! A request first finds the person's [`PersonalData`](inventory::PersonalData). The download and the erasure both walk
+//! that list.
 
+pub mod download;
+pub mod erased_people;
 pub mod erasure;
+pub mod inventory;
+pub mod mailbox_link;
 pub(crate) mod pending_erasures;
-pub(crate) mod platform_erasure;
 pub mod queries;
 pub mod retention;
+pub(crate) mod search;
+pub(crate) mod subjects;
 pub mod use_cases;

@@ -1,6 +1,6 @@
-//! Erases a deleted account's renewals and customer records, and its guest orders at the venues that were offline during its deletion.
+//! Erases the guest data under a deleted account's e-mail address, if its deletion was interrupted or a venue was offline.
 //!
-//! These are not linked to the account, so only its e-mail address finds them. A named record of the directory
+//! That data is not linked to the account, so only the e-mail address finds it. A named record of the directory
 //! stores the e-mail address until every venue has responded, and the directory's leader retries.
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -9,21 +9,18 @@ use std::time::Duration;
 use marquee_cluster::queries::indexed::Selection;
 use marquee_cluster::replica::{Failure, Replica};
 use marquee_compile_once::compile_once;
-use marquee_ledger::orders::history::OrderAction;
-use marquee_ledger::{AccountId, Order};
+use marquee_ledger::AccountId;
 use marquee_state::accounts::EmailAddress;
 use marquee_state::directory::{DIRECTORY_GROUP, PENDING_ERASURES_RECORD};
-use marquee_state::messages::has_email;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
+use crate::Problem;
 use crate::accounts::pending_email_changes::retry_email_changes;
-use crate::orders::queries::order_list::OrderFilter;
 use crate::outbox::Outbox;
-use crate::packages::SubscriberData;
 use crate::payments::gateway_jobs::{Checkpoint, decode};
-use crate::privacy::erasure::GuestErasure;
-use crate::privacy::platform_erasure::ErasureRequest;
+use crate::privacy::erasure::ErasureOptions;
+use crate::privacy::subjects::MailboxRequest;
 use crate::sales::SalesService;
 
 const ROUND_INTERVAL: Duration = Duration::from_secs(5);
@@ -31,8 +28,6 @@ const ROUND_INTERVAL: Duration = Duration::from_secs(5);
 const PENDING_MAX: usize = 10_000;
 /// If the account still exists this long after the request, its deletion was rejected or has failed.
 const DELETION_TIMEOUT_MS: u64 = 3_600_000;
-/// The number of orders per query.
-const PAGE_SIZE: usize = 200;
 /// The number of attempts to change the record while other nodes change it too.
 const ATTEMPTS_MAX: u32 = 10;
 
@@ -47,7 +42,7 @@ struct PendingErasure {
     venues: BTreeSet<u32>,
 }
 
-/// Stores that the guest orders and renewals of `email` at `venues` must be erased once `account` is deleted. Call it before the
+/// Stores that the guest data of `email` at `venues`, and that which belongs to no venue, must be erased once `account` is deleted. Call it before the
 /// deletion, so that a crash between the two loses nothing.
 #[compile_once]
 pub(crate) async fn store_pending_erasure(
@@ -90,7 +85,7 @@ impl Outbox {
 }
 
 impl PendingErasure {
-    /// Erases the orders at the venues that respond, and returns the venues that remain. `offline` collects the venues
+    /// Erases the data at the venues that respond, and returns the venues that remain, or `None` if it is finished. `offline` collects the venues
     /// that did not respond, so that a round waits for each only once. `deleted` collects the accounts that are
     /// gone, so that they are not looked up in every round while their venues are offline.
     async fn attempt(
@@ -99,69 +94,31 @@ impl PendingErasure {
         sales: &SalesService,
         offline: &mut BTreeSet<u32>,
         deleted: &mut BTreeSet<AccountId>,
-    ) -> Result<BTreeSet<u32>, Failure> {
-        let Ok(email) = self.email.parse::<EmailAddress>() else { return Ok(BTreeSet::new()) };
+    ) -> Result<Option<BTreeSet<u32>>, Problem> {
+        let Ok(email) = self.email.parse::<EmailAddress>() else { return Ok(None) };
         let view = replica.context().views.current();
         let mut venues = self.venues.clone();
         venues.retain(|venue| !view.is_written_off(view.group_of_venue(*venue)));
         let is_overdue = replica.now_ms().saturating_sub(self.requested_ms) > DELETION_TIMEOUT_MS;
         // A rejected deletion must expire even while its venues are offline, or such entries would fill the record.
         let may_be_abandoned = is_overdue && !deleted.contains(&self.account);
-        if venues.is_subset(offline) && !may_be_abandoned {
-            return Ok(venues);
+        if !venues.is_empty() && venues.is_subset(offline) && !may_be_abandoned {
+            return Ok(Some(venues));
         }
         if replica.context().account(replica.id(), self.account).await?.is_some() {
-            return Ok(if is_overdue { BTreeSet::new() } else { venues });
+            return Ok((!is_overdue).then_some(venues));
         }
         deleted.insert(self.account);
         let online = Selection::new(None, venues.difference(offline).copied());
-        let mut subscriber = SubscriberData::find(replica, &online, &email).await;
-        subscriber.renewals.retain(|(_package, renewal)| {
-            renewal.buyer.account.is_none_or(|account| account == self.account)
-                && renewal.previous_order.is_none_or(|order| order.millis() <= self.requested_ms)
-        });
-        offline.extend(subscriber.erase(replica).await);
-        let filter = OrderFilter::matching(email.as_str());
-        let mut cursor = None;
-        let online = Selection::new(None, venues.difference(offline).copied());
-        let request = ErasureRequest::Account(self.account, self.requested_ms);
-        let mut unfinished =
-            sales.erase_customers_by_email(&online, &email, request, &mut GuestErasure::default()).await;
-        loop {
-            let selection = Selection::new(None, venues.difference(offline).copied());
-            let page = sales.list_orders(&selection, &filter, cursor, PAGE_SIZE).await;
-            offline.extend(page.gaps.unreachable);
-            if page.gaps.is_indexing {
-                unfinished.extend(selection.venues);
-            }
-            for order in page.orders {
-                // Unlike linking the order to the account, this erasure is repeated after a restore.
-                if self.covers(&order, &email)
-                    && let Err(error) = sales.erase(&order, order.buyer_erasure_scope()).await
-                {
-                    tracing::warn!(order = %order.id, %error, "failed to erase a deleted account's guest order; will retry");
-                    unfinished.insert(order.id.partition());
-                }
-            }
-            cursor = page.next;
-            if cursor.is_none() {
-                venues.retain(|venue| offline.contains(venue) || unfinished.contains(venue));
-                return Ok(venues);
-            }
-        }
-    }
-
-    /// Returns whether the order's buyer is a guest who already had this e-mail address at the time of the request.
-    fn covers(&self, order: &Order, email: &EmailAddress) -> bool {
-        // An imported order has its original time of sale, and the id of a branch's order has the allotment's time.
-        let created_ms = order.id.millis().max(order.placed_at_ms);
-        let has_later_buyer = order.remarks().any(|(at_ms, remark)| {
-            at_ms > self.requested_ms && matches!(remark.action, OrderAction::BuyerChanged { .. })
-        });
-        created_ms <= self.requested_ms
-            && !has_later_buyer
-            && order.buyer.account.is_none()
-            && has_email(&order.buyer, email)
+        let request = MailboxRequest::Account(self.account, self.requested_ms);
+        let mut data = sales.find_guest_data(&email, online, request).await?;
+        // Erasing the whole mailbox would also delete the conversations and e-mails from after the request.
+        data.email_records = None;
+        offline.extend(&data.gaps.venues);
+        // Unlike linking an order to the account, this erasure is repeated after a restore.
+        sales.erase_data(&data, ErasureOptions::default()).await?;
+        venues.retain(|venue| offline.contains(venue));
+        Ok((!venues.is_empty() || data.gaps.has_others).then_some(venues))
     }
 }
 
@@ -177,15 +134,15 @@ async fn run_round(
         deleted.clear();
     }
     let mut offline: BTreeSet<u32> = BTreeSet::new();
-    let mut progress: BTreeMap<AccountId, (PendingErasure, BTreeSet<u32>)> = BTreeMap::new();
+    let mut progress: BTreeMap<AccountId, (PendingErasure, Option<BTreeSet<u32>>)> = BTreeMap::new();
     for erasure in erasures {
         match erasure.attempt(replica, sales, &mut offline, deleted).await {
-            Ok(venues) if venues == erasure.venues => {}
+            Ok(Some(venues)) if venues == erasure.venues => {}
             Ok(venues) => {
                 progress.insert(erasure.account, (erasure, venues));
             }
-            Err(failure) => {
-                tracing::debug!(account = %erasure.account, %failure, "failed to check whether an account was deleted; will retry");
+            Err(problem) => {
+                tracing::warn!(account = %erasure.account, code = problem.code(), "failed to erase a deleted account's guest data; will retry");
             }
         }
     }
@@ -193,15 +150,15 @@ async fn run_round(
         return Ok(());
     }
     let advance = |pending: &mut Vec<PendingErasure>| {
-        for erasure in pending.iter_mut() {
+        pending.retain_mut(|erasure| {
             // An entry that a later request has replaced stays.
-            if let Some((attempted, venues)) = progress.get(&erasure.account)
-                && *attempted == *erasure
-            {
-                erasure.venues.clone_from(venues);
+            match progress.get(&erasure.account).filter(|(attempted, _venues)| attempted == erasure) {
+                Some((_attempted, Some(venues))) => erasure.venues.clone_from(venues),
+                Some((_attempted, None)) => return false,
+                None => {}
             }
-        }
-        pending.retain(|erasure| !erasure.venues.is_empty());
+            true
+        });
         Ok(())
     };
     update_record(replica, PENDING_ERASURES_RECORD, advance).await

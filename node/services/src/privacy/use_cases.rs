@@ -1,19 +1,24 @@
 //! Erasure of personal data on request, and the report of the data that remains.
 
+use std::collections::BTreeSet;
 use std::time::Duration;
 
 use marquee_cluster::replica::{Failure, Replica};
 use marquee_compile_once::compile_once;
-use marquee_ledger::privacy::erasure::{ErasureObstacle, ErasureScope, RetainedData};
-use marquee_ledger::{AccountId, Order, OrderId, TicketId};
-use marquee_state::accounts::Role;
+use marquee_ledger::privacy::erasure::{ErasureObstacle, RetainedData};
+use marquee_ledger::{AccountId, Order, OrderId, Refusal, TicketId, VenueId};
+use marquee_state::accounts::{Account, Role};
 use marquee_state::organizations::Capability;
 use marquee_state::partition::Partition;
 
+use super::erasure::{ErasureOptions, ErasureOutcome};
+use super::inventory::{PersonalData, ReceivedTicket};
+use super::pending_erasures::store_pending_erasure;
+use super::queries::{RetainedDataQuery, retained_in};
+use super::subjects::{find_purchase_data, find_ticket_data};
 use crate::orders::access::{load_authorized_order, load_authorized_ticket, restrict_member_link};
 use crate::orders::permissions::{CallerCredentials, OrderRole, TicketRole};
-use crate::privacy::erasure::{GuestErasure, GuestErasureReport};
-use crate::privacy::queries::{RetainedDataQuery, retained_in};
+use crate::sales::SalesService;
 use crate::sales::input::{NAME_CHARS_MAX, validate_line};
 use crate::waitlist::use_cases::parse_guest_email;
 use crate::{NodeServices, Problem, RequestContext};
@@ -22,97 +27,176 @@ use crate::{NodeServices, Problem, RequestContext};
 const REPORT_TIMEOUT: Duration = Duration::from_secs(2);
 const HAS_ACCOUNT: &str = "this data belongs to an account; delete the account to erase it";
 
-/// The result of erasing a person from a purchase.
+/// The effects of erasing a person through the link of a booking or ticket.
 #[derive(Debug, Default)]
 pub struct ErasureReport {
-    /// The reason why an order or an invoice still names the person.
+    /// The reason why an order or an invoice still names the person. A review leaves it empty.
     pub obstacle: Option<ErasureObstacle>,
     /// The data that is erased later.
     pub retained: RetainedData,
+    /// Whether conversations and wallet passes stay, because this node could not reach them.
+    pub is_incomplete: bool,
 }
 
-/// Returns the data that [`erase_booking`] would leave.
+/// Support's request to erase a guest, an attendee or both.
+#[derive(Debug)]
+pub struct GuestErasureRequest {
+    /// May be empty if there is an attendee.
+    pub email: String,
+    /// A name on tickets or guest lists. May be empty.
+    pub attendee: String,
+    /// The reviewed orders from which the attendee is erased.
+    pub attendee_orders: Vec<OrderId>,
+}
+
+/// The result of a [`GuestErasureRequest`].
+#[derive(Debug)]
+pub struct GuestErasureReport {
+    /// The result at the venues that responded.
+    pub outcome: ErasureOutcome,
+    /// The orders that still have the attendee's name, because the request did not list them.
+    pub attendee_matches: Vec<Order>,
+    /// The venues that could not be read.
+    pub unavailable_venues: Vec<VenueId>,
+}
+
+/// Returns the effects of [`erase_booking`].
 ///
 /// # Errors
 /// `unknown-order` or `forbidden`.
-pub fn preview_booking_erasure(context: &RequestContext, id: OrderId) -> Result<RetainedData, Problem> {
-    let (order, _scope) = authorize_booking_erasure(context.node(), id, &context.credentials())?;
-    Ok(read_purchase(context.replica(), order)?.1)
+#[compile_once]
+pub async fn review_booking_erasure(context: &RequestContext, id: OrderId) -> Result<ErasureReport, Problem> {
+    let order = authorize_booking_erasure(context.node(), id, &context.credentials())?;
+    Ok(report_on(context.replica(), &find_purchase_data(context.node(), order).await?)?)
 }
 
-/// Erases a guest buyer from all orders of a purchase.
+/// Erases a guest buyer from a purchase and its declined attempts, and deletes their conversations about it.
 ///
 /// # Errors
 /// `unknown-order` or `forbidden`.
 #[compile_once]
 pub async fn erase_booking(context: &RequestContext, id: OrderId) -> Result<ErasureReport, Problem> {
-    let (order, _scope) = authorize_booking_erasure(context.node(), id, &context.credentials())?;
-    let (orders, retained) = read_purchase(context.replica(), order)?;
-    let mut obstacle = None;
-    // One command erases them all, but a restore repeats it only if its backup has the order that it names.
-    for order in &orders {
-        obstacle = obstacle.or(context.selling().erase(order, order.buyer_erasure_scope()).await?);
-    }
-    Ok(ErasureReport { obstacle, retained })
+    let order = authorize_booking_erasure(context.node(), id, &context.credentials())?;
+    erase_and_report(context, &find_purchase_data(context.node(), order).await?).await
 }
 
-/// Erases the guest who received a ticket or its offer. Nothing is retained.
+/// Returns the effects of [`erase_ticket`].
 ///
 /// # Errors
 /// `unknown-ticket` or `forbidden`.
 #[compile_once]
-pub async fn erase_ticket(context: &RequestContext, id: TicketId) -> Result<(), Problem> {
-    let (order, scope) = authorize_ticket_erasure(context.node(), id, &context.credentials())?;
-    context.selling().erase(&order, scope).await?;
-    Ok(())
+pub async fn review_ticket_erasure(context: &RequestContext, id: TicketId) -> Result<ErasureReport, Problem> {
+    let ticket = authorize_ticket_erasure(context.node(), id, &context.credentials())?;
+    Ok(report_on(context.replica(), &find_ticket_data(context.node(), ticket).await)?)
 }
 
-/// Lets support erase a guest everywhere; see [`SalesService::erase_guest`](crate::sales::SalesService::erase_guest).
+/// Erases the guest who received a ticket or its offer, and deletes their conversations about its order.
+///
+/// # Errors
+/// `unknown-ticket` or `forbidden`.
+#[compile_once]
+pub async fn erase_ticket(context: &RequestContext, id: TicketId) -> Result<ErasureReport, Problem> {
+    let ticket = authorize_ticket_erasure(context.node(), id, &context.credentials())?;
+    erase_and_report(context, &find_ticket_data(context.node(), ticket).await).await
+}
+
+/// Lets support erase a guest everywhere, and an attendee from the reviewed orders.
 ///
 /// # Errors
 /// `forbidden` or `invalid`.
 #[compile_once]
-pub async fn erase_guest(context: &RequestContext, email: &str) -> Result<GuestErasureReport, Problem> {
-    erase_guest_and_attendee(context, email, "").await
-}
-
-/// Like [`erase_guest`], and also erases the name `attendee` from all tickets and guest lists, unless it is empty. With
-/// a name, `email` may be empty.
-///
-/// # Errors
-/// `forbidden` or `invalid`.
-#[compile_once]
-pub async fn erase_guest_and_attendee(
+pub async fn erase_guest(
     context: &RequestContext,
-    email: &str,
-    attendee: &str,
+    request: GuestErasureRequest,
 ) -> Result<GuestErasureReport, Problem> {
     let by = context.require(Role::Support)?.account;
-    let attendee = validate_line(attendee, "/attendee_name", NAME_CHARS_MAX)?;
-    let mut report = if email.is_empty() && !attendee.is_empty() {
-        GuestErasureReport { erasure: GuestErasure::default(), unavailable_venues: Vec::new() }
-    } else {
-        let email = parse_guest_email(Some(email))?;
-        context.selling().erase_guest_with_report(&email).await?
-    };
-    if !attendee.is_empty() {
-        context.selling().erase_attendee(&attendee, &mut report.erasure).await?;
+    let attendee = validate_line(&request.attendee, "/attendee_name", NAME_CHARS_MAX)?;
+    if attendee.is_empty() && !request.attendee_orders.is_empty() {
+        return Err(Problem::invalid("/attendee_name", "is required with attendee_bookings"));
     }
-    let erased = report.erasure.erased.len();
-    let deferred = report.erasure.deferred.len();
-    tracing::info!(%by, erased, deferred, has_more = report.erasure.has_more, "support erased a guest");
-    Ok(report)
+    let selling = context.selling();
+    let mut outcome = ErasureOutcome::default();
+    if attendee.is_empty() || !request.email.is_empty() {
+        outcome = selling.erase_guest(&parse_guest_email(Some(&request.email))?).await?;
+    }
+    let mut attendee_matches = Vec::new();
+    if !attendee.is_empty() {
+        attendee_matches = selling.erase_attendee(&attendee, &request.attendee_orders, &mut outcome).await?;
+    }
+    let erased = outcome.erased.len();
+    let deferred = outcome.deferred.len();
+    tracing::info!(%by, erased, deferred, has_more = !outcome.gaps.is_empty(), "support erased a guest");
+    let catalog = context.replica().catalog_cache().read();
+    let venues = outcome.gaps.venues.iter().filter_map(|number| catalog.venue_by_number(*number));
+    let unavailable_venues = venues.map(|venue| venue.id).collect();
+    Ok(GuestErasureReport { outcome, attendee_matches, unavailable_venues })
 }
 
-/// Checks that the caller may erase the buyer of an order, and returns the order with the scope to erase.
+/// Returns the data to erase once an account is deleted, and stores a pending erasure for its guest data. Nothing is
+/// erased yet, because the deletion can still be rejected. After an error, the account must not be deleted.
+#[compile_once]
+pub(crate) async fn prepare_account_erasure(
+    selling: &SalesService,
+    account: &Account,
+) -> Result<PersonalData, Failure> {
+    let offline = selling.link_before_deletion(account.id).await?;
+    let data = selling.find_account_data(account, offline).await?;
+    let PersonalData {
+        orders,
+        received_tickets,
+        donations,
+        renewals,
+        reservations,
+        customers,
+        conversations,
+        waitlist_entries,
+        // These end after their performance.
+        wallet_passes: _,
+        email_records,
+        kept_customers: _,
+        gaps,
+    } = &data;
+    let guest_orders = orders.iter().filter(|order| order.buyer.account.is_none());
+    let guest_tickets = received_tickets.iter().filter(|ticket| ticket.person.account.is_none());
+    let mut venues: BTreeSet<u32> = gaps.venues.clone();
+    venues.extend(guest_orders.map(|order| order.id.partition()));
+    venues.extend(guest_tickets.map(|ticket| ticket.order.id.partition()));
+    venues.extend(donations.iter().map(|donor| donor.order.partition()));
+    venues.extend(renewals.iter().map(|renewal| renewal.package.partition()));
+    venues.extend(reservations.iter().map(|held| held.id.partition()));
+    venues.extend(customers.iter().map(|stored| stored.customer.id.partition()));
+    venues.extend(waitlist_entries.iter().map(|(performance, _entry)| performance.partition()));
+    let has_others =
+        gaps.has_others || conversations.iter().any(|thread| thread.conversation.requester.account.is_none());
+    // A pending erasure covers the whole mailbox.
+    if email_records.is_some() && (has_others || !venues.is_empty()) {
+        store_pending_erasure(&selling.0.replica, account.id, &account.email, venues).await?;
+    }
+    Ok(data)
+}
+
+async fn erase_and_report(context: &RequestContext, data: &PersonalData) -> Result<ErasureReport, Problem> {
+    let report = report_on(context.replica(), data)?;
+    let options = ErasureOptions { is_partial: true, ..ErasureOptions::default() };
+    let outcome = context.selling().erase_data(data, options).await?;
+    Ok(ErasureReport { obstacle: outcome.deferred.into_values().next(), ..report })
+}
+
+/// The orders must be in this replica's group.
+fn report_on(replica: &Replica, data: &PersonalData) -> Result<ErasureReport, Failure> {
+    let retained = retained_in(replica, &replica.snapshot()?, &data.orders)?;
+    Ok(ErasureReport { obstacle: None, retained, is_incomplete: !data.gaps.is_empty() })
+}
+
+/// Checks that the caller may erase the buyer of an order, and returns the order.
 ///
 /// # Errors
 /// `unknown-order` or `forbidden`.
-pub(crate) fn authorize_booking_erasure(
+fn authorize_booking_erasure(
     node: &dyn NodeServices,
     id: OrderId,
     caller: &CallerCredentials,
-) -> Result<(Order, ErasureScope), Problem> {
+) -> Result<Order, Problem> {
     let (found, role) = load_authorized_order(node, id, caller)?;
     let is_support = caller.account.is_some_and(|(_account, roles)| roles.may_act_as(Role::Support));
     if role != OrderRole::Buyer && !is_support {
@@ -122,35 +206,35 @@ pub(crate) fn authorize_booking_erasure(
     if found.order.buyer.account.is_some() {
         return Err(Problem::forbidden(HAS_ACCOUNT));
     }
-    let scope = found.order.buyer_erasure_scope();
-    Ok((found.order, scope))
+    Ok(found.order)
 }
 
-/// Checks that the caller received the ticket or its offer as a guest, and returns the order with the scope to erase.
+/// Checks that the caller received the ticket or its offer as a guest.
 ///
 /// # Errors
 /// `unknown-ticket` or `forbidden`.
-pub fn authorize_ticket_erasure(
+fn authorize_ticket_erasure(
     node: &dyn NodeServices,
     id: TicketId,
     caller: &CallerCredentials,
-) -> Result<(Order, ErasureScope), Problem> {
+) -> Result<ReceivedTicket, Problem> {
     let (order, ticket, role) = load_authorized_ticket(node, id, caller)?;
-    let known = &order.tickets[usize::from(ticket)];
-    let serial = known.serial;
-    let scope = match (role, &known.transferred) {
-        (TicketRole::Invited, _) => ErasureScope::Recipient { ticket, serial },
+    let is_offer = match (role, &order.tickets[usize::from(ticket)].transferred) {
+        (TicketRole::Invited, _) => true,
         (TicketRole::Holder, Some(transferred)) if transferred.holder.account.is_some() => {
             return Err(Problem::forbidden(HAS_ACCOUNT));
         }
-        (TicketRole::Holder, Some(_)) => order.holder_erasure_scope(ticket),
+        (TicketRole::Holder, Some(_)) => false,
         (TicketRole::Holder, None) | (TicketRole::Of(_), _) => {
             return Err(Problem::forbidden(
                 "only the recipient of a transferred ticket can erase their data",
             ));
         }
     };
-    Ok((order, scope))
+    let mut received = ReceivedTicket::all_in(&order, |_person| true).into_iter();
+    received
+        .find(|known| known.index == ticket && known.is_offer() == is_offer)
+        .ok_or_else(|| Refusal::UnknownTicket.into())
 }
 
 /// Returns the data that deleting an account would leave in its orders, or `None` if a venue does not respond. Call it
@@ -167,24 +251,4 @@ pub(crate) async fn preview_account_erasure(replica: &Replica, account: AccountI
         retained = retained.union(tokio::time::timeout_at(deadline, Box::pin(answer)).await.ok()?.ok()?);
     }
     Some(retained)
-}
-
-/// Returns the orders of a purchase that have the buyer of `order`, oldest first, and the data that they retain.
-fn read_purchase(replica: &Replica, order: Order) -> Result<(Vec<Order>, RetainedData), Failure> {
-    let state = replica.snapshot()?;
-    let ledger = state.ledger()?;
-    let mut orders = ledger.orders_erased_with(&order)?;
-    // The dates that a series gained are purchases of their own, but belong to the subscription.
-    for added in ledger.added_date_orders(&order)? {
-        if added.buyer.account == order.buyer.account
-            && added.buyer.email.eq_ignore_ascii_case(&order.buyer.email)
-        {
-            orders.extend(ledger.orders_erased_with(&added)?);
-            orders.push(added);
-        }
-    }
-    orders.push(order);
-    orders.sort_unstable_by_key(|order| order.id);
-    let retained = retained_in(replica, &state, &orders)?;
-    Ok((orders, retained))
 }

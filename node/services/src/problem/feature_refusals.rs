@@ -31,6 +31,9 @@ impl From<CustomerRefusal> for Problem {
             }
             CustomerRefusal::InvalidText => Self::invalid("", &refusal.to_string()),
             CustomerRefusal::NoPendingEmail => Self::new(kinds::EMAIL_CHANGE_ENDED),
+            CustomerRefusal::ChangedSinceReview => {
+                Self::new(kinds::PRECONDITION_FAILED).detail(refusal.to_string())
+            }
         }
     }
 }

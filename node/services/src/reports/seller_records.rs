@@ -126,7 +126,7 @@ impl VenueRecords {
     pub fn erase_donors(&self, entries: &mut [DonationEntry]) -> Result<(), Failure> {
         let ledger = self.snapshot.ledger()?;
         for entry in entries {
-            if order_awaits_erasure(&ledger, entry.order)? {
+            if ledger.donor(entry.order)?.is_none() && order_awaits_erasure(&ledger, entry.order)? {
                 entry.donor.clear();
                 entry.donor_email.clear();
             }
@@ -296,7 +296,10 @@ impl Person {
         record: CustomerRecord,
         purchase: u128,
     ) -> Result<Option<(PersonKey, Self)>, Failure> {
-        let Some(person) = ledger.record_person(record)? else { return Ok(None) };
+        let Some(mut person) = ledger.record_person(record)? else { return Ok(None) };
+        if let Some(order) = record.order() {
+            person.copy.merge(&ledger.payer_details(order)?);
+        }
         let id = PersonQuery::of_buyer(ledger, &person)?.customer();
         let key = match id.map(|id| ledger.customer(id)).transpose()?.flatten() {
             Some(customer) => Self::of_customer(customer).0,

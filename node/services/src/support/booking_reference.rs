@@ -20,7 +20,7 @@ pub(super) fn append_number(subject: &str, number: BookingNumber) -> String {
 }
 
 /// Removes the results of looking up the booking, before a requester sees the conversation.
-pub(super) fn hide_lookup(conversation: &mut Conversation) {
+pub(crate) fn hide_lookup(conversation: &mut Conversation) {
     conversation.event = None;
     if appended_number(&conversation.subject).is_some() {
         conversation.order = None;

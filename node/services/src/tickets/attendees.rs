@@ -12,12 +12,19 @@ use marquee_state::catalog::terms::TicketPolicy;
 use crate::Problem;
 use crate::orders::queries::order_list::OrderFilter;
 use crate::orders::remote_records::RemoteRecords;
-use crate::privacy::erasure::GuestErasure;
+use crate::privacy::erasure::ErasureOutcome;
 use crate::reports::scope::OrganizerScope;
 use crate::sales::SalesService;
 
 /// The number of orders per query of an erasure.
 const READ_BATCH_SIZE: usize = 200;
+
+/// An order that has an attendee's name.
+struct NamedOrder {
+    order: Order,
+    /// The tickets with that name, each with an empty one.
+    removals: Vec<(TicketId, String)>,
+}
 
 impl SalesService {
     /// Returns an event's rules for names and transfers.
@@ -34,49 +41,50 @@ impl SalesService {
         policy.name_deadline_ms(performance.schedule.starts_at_ms)
     }
 
-    /// Removes a name from all tickets that have it, in any letter case, and erases the comps' guests who have that name
-    /// and no e-mail address. Adds the orders to `erasure`.
+    /// Finds a name on tickets, in any letter case, and the comps' guests who have that name and no e-mail address.
+    /// Erases it from the `reviewed` orders, and returns the others, which may be those of a namesake.
     #[compile_once]
-    pub(crate) async fn erase_attendee(&self, name: &str, erasure: &mut GuestErasure) -> Result<(), Problem> {
+    pub(crate) async fn erase_attendee(
+        &self,
+        name: &str,
+        reviewed: &[OrderId],
+        outcome: &mut ErasureOutcome,
+    ) -> Result<Vec<Order>, Problem> {
         let selection = OrganizerScope::All.selection(&self.0.replica.catalog_cache().read());
         let filter = OrderFilter::matching(name);
-        let mut found = BTreeMap::<OrderId, Vec<(TicketId, String)>>::new();
-        let mut guests = Vec::new();
+        let mut found = BTreeMap::<OrderId, NamedOrder>::new();
         let mut cursor = None;
         loop {
             let page = self.list_orders(&selection, &filter, cursor, READ_BATCH_SIZE).await;
-            erasure.has_more |= !page.gaps.is_empty();
-            found.extend(self.find_attendee(&page.orders, name).await?);
-            guests.extend(page.orders.into_iter().filter(|order| is_name_only_guest(order, name)));
+            outcome.gaps.has_others |= page.gaps.is_indexing;
+            outcome.gaps.venues.extend(page.gaps.unreachable);
+            let matches = self.find_attendee(&page.orders, name).await?;
+            found.extend(matches.into_iter().map(|named| (named.order.id, named)));
             cursor = page.next;
             if cursor.is_none() {
                 break;
             }
         }
-        for (order, removals) in found {
-            let change = NameChange::new(order.partition(), removals, true);
-            self.0.replica.submit(None, Command::NameTickets(Box::new(change))).await?.result?;
-            if !erasure.erased.contains(&order) {
-                erasure.erased.push(order);
+        let mut others = Vec::new();
+        for NamedOrder { order, removals } in found.into_values() {
+            if !reviewed.contains(&order.id) {
+                others.push(order);
+                continue;
+            }
+            if !removals.is_empty() {
+                let change = NameChange::new(order.id.partition(), removals, true);
+                self.0.replica.submit(None, Command::NameTickets(Box::new(change))).await?.result?;
+                outcome.add(order.id, None);
+            }
+            if is_name_only_guest(&order, name) {
+                outcome.add(order.id, self.erase(&order, order.buyer_erasure_scope()).await?);
             }
         }
-        for order in guests {
-            let obstacle = self.erase(&order, order.buyer_erasure_scope()).await?;
-            erasure.erased.retain(|id| *id != order.id);
-            match obstacle {
-                Some(obstacle) => erasure.deferred.push((order.id, obstacle)),
-                None => erasure.erased.push(order.id),
-            }
-        }
-        Ok(())
+        Ok(others)
     }
 
-    /// Returns the tickets with this name in the purchases of the `listed` orders, each with an empty name.
-    async fn find_attendee(
-        &self,
-        listed: &[Order],
-        name: &str,
-    ) -> Result<Vec<(OrderId, Vec<(TicketId, String)>)>, Failure> {
+    /// Returns the orders that have this name in the purchases of the `listed` ones.
+    async fn find_attendee(&self, listed: &[Order], name: &str) -> Result<Vec<NamedOrder>, Failure> {
         let mut ids: Vec<OrderId> = listed.iter().map(|order| order.id).collect();
         let records = RemoteRecords::fetch(&self.0.replica, &ids).await?;
         let mut orders = Vec::new();
@@ -86,14 +94,14 @@ impl SalesService {
         ids = orders.iter().map(|order| order.id).collect();
         let records = RemoteRecords::fetch(&self.0.replica, &ids).await?;
         let mut found = Vec::new();
-        for order in &orders {
-            let attendees = records.attendees(self, order)?;
+        for order in orders {
+            let attendees = records.attendees(self, &order)?;
             let equal =
                 attendees.named().filter(|(_index, known)| known.to_lowercase() == name.to_lowercase());
             let removals: Vec<_> =
                 equal.map(|(index, _name)| (order.id.ticket(index), String::new())).collect();
-            if !removals.is_empty() {
-                found.push((order.id, removals));
+            if !removals.is_empty() || is_name_only_guest(&order, name) {
+                found.push(NamedOrder { order, removals });
             }
         }
         Ok(found)

@@ -232,35 +232,54 @@ pub async fn leave(replica: &Replica, performance: PerformanceId, token: EntryTo
     submit(replica, performance, WaitlistCommand::Leave(token)).await
 }
 
-/// Deletes the entries that an account, or a guest if it is `None`, has under an e-mail address. Call it before the
-/// messages to the e-mail address are deleted.
+/// Deletes the entries that an account has under an e-mail address. Call it before the messages to the e-mail address
+/// are deleted.
 pub(crate) async fn erase_entries(
     replica: &Replica,
     email: &EmailAddress,
-    account: Option<AccountId>,
+    account: AccountId,
 ) -> Result<(), Failure> {
-    erase_selected_entries(replica, email, account, &|_performance| true).await
-}
-
-/// Like [`erase_entries`], for the selected performances only.
-pub(crate) async fn erase_selected_entries(
-    replica: &Replica,
-    email: &EmailAddress,
-    account: Option<AccountId>,
-    is_selected: &(dyn Fn(PerformanceId) -> bool + Sync),
-) -> Result<(), Failure> {
-    let messages = fetch_messages(replica, shard_of(email), MessageId::from_cause(email, &[]), None).await?;
-    for Message { draft, .. } in messages {
-        if let MessageSubject::Waitlist(WaitlistNotice::Joined(token)) = draft.about
-            && let Some(performance) = draft.performance
-            && draft.account == account
-            && is_selected(performance)
-            && !has_sale_ended(replica, performance)
-        {
-            leave(replica, performance, token).await?;
+    for (owner, query) in confirmed_entries(replica, email).await? {
+        if owner == Some(account) {
+            leave(replica, query.performance, query.token).await?;
         }
     }
     Ok(())
+}
+
+/// Returns the parties of an e-mail address through their confirmations, which works below feature level 23.
+pub(crate) async fn find_joined_parties(
+    replica: &Replica,
+    email: &EmailAddress,
+) -> Result<Vec<(PerformanceId, PartyEntry)>, Failure> {
+    let mut parties = Vec::new();
+    for (_owner, query) in confirmed_entries(replica, email).await? {
+        let performance = query.performance;
+        let status = replica
+            .context()
+            .query_owner(replica.id(), Partition::Venue(performance.partition()), query)
+            .await?;
+        parties.extend(status.map(|status| (performance, status.entry)));
+    }
+    Ok(parties)
+}
+
+/// Returns the entries on open lists that were confirmed to an e-mail address, each with its account.
+async fn confirmed_entries(
+    replica: &Replica,
+    email: &EmailAddress,
+) -> Result<Vec<(Option<AccountId>, WaitlistEntryQuery)>, Failure> {
+    let messages = fetch_messages(replica, shard_of(email), MessageId::from_cause(email, &[]), None).await?;
+    let mut entries = Vec::new();
+    for Message { draft, .. } in messages {
+        if let MessageSubject::Waitlist(WaitlistNotice::Joined(token)) = draft.about
+            && let Some(performance) = draft.performance
+            && !has_sale_ended(replica, performance)
+        {
+            entries.push((draft.account, WaitlistEntryQuery { performance, token }));
+        }
+    }
+    Ok(entries)
 }
 
 /// Returns whether the worker closes the list anyway, so that an erasure need not wait for the venue's group.

@@ -236,6 +236,7 @@ impl History<'_> {
             secret: random_secret(),
             seller: SELLER.to_owned(),
             options: None,
+            has_marketing_consent: false,
         };
         let till_transaction = TillTransaction { sale: Some(sale), back: None, tender, expected: None };
         self.ring(Operation::Transact(Box::new(till_transaction))).await

@@ -18,6 +18,7 @@
 pub mod command;
 mod component;
 pub mod entity;
+mod erased_people;
 mod named_record;
 mod office_claims;
 mod rules;
@@ -35,6 +36,7 @@ pub use entity::{
     NodeDescription, NodeRecord, NodeStatus, OfficeKeys, Placement, Point, SHARD_COUNT, ShardMap, ShardMove,
     TokenHash,
 };
+pub use erased_people::ErasedPersonRecord;
 use marquee_replication::GroupId;
 pub use named_record::NamedRecord;
 pub use office_claims::{OfficeClaims, VenueClaim};

@@ -1,9 +1,10 @@
 //! The directory's tables.
 
+use std::ops::Bound;
 use std::sync::Arc;
 
-use marquee_ledger::FatalError;
 use marquee_ledger::store::record::{decode, encode};
+use marquee_ledger::{FatalError, OrganizationId};
 use marquee_replication::{GroupId, NodeId};
 use redb::{ReadTransaction, ReadableTable, Table};
 use serde::Serialize;
@@ -11,6 +12,7 @@ use serde::de::DeserializeOwned;
 
 use super::command::Change;
 use super::entity::{GroupRecord, JoinTokenRecord, NodeRecord, Placement, ShardMap, TokenHash};
+use super::erased_people::ErasedPersonRecord;
 use super::named_record::NamedRecord;
 use crate::tables::{RecordBytes, TableName, tables};
 
@@ -199,6 +201,28 @@ impl<'t> Snapshot<'t> {
     pub fn named_record(&self, name: &str) -> Result<NamedRecord, FatalError> {
         let table = self.names.records.read(self.state)?;
         table.map_or_else(|| Ok(NamedRecord::default()), |table| read_named_record(&table, name))
+    }
+
+    /// Returns up to `limit` of a seller's erased people that follow `after`, in the order of their records' names.
+    ///
+    /// # Errors
+    /// Fails on a storage error.
+    pub fn erased_people(
+        &self,
+        seller: OrganizationId,
+        after: Option<ErasedPersonRecord>,
+        limit: usize,
+    ) -> Result<Vec<ErasedPersonRecord>, FatalError> {
+        let mut records = Vec::new();
+        let Some(table) = self.names.records.read(self.state)? else { return Ok(records) };
+        let start = after.unwrap_or(ErasedPersonRecord { seller, hash: 0, day: 0 }).name();
+        let end = ErasedPersonRecord { seller, hash: u128::MAX, day: u64::MAX }.name();
+        for row in
+            table.range::<&str>((Bound::Excluded(start.as_str()), Bound::Included(end.as_str())))?.take(limit)
+        {
+            records.extend(ErasedPersonRecord::from_name(row?.0.value()));
+        }
+        Ok(records)
     }
 
     /// Returns all records as change events.

@@ -3,6 +3,7 @@
 //! They share the tables, the delivery queue, retention and erasure with other messages. They are sent despite
 //! opt-outs and earlier bounces, so a sender that lets a user choose the recipient must count a quota.
 
+use marquee_ledger::change::OrderNotice;
 use marquee_ledger::{
     AccountId, CustomerId, HoldId, Money, OrderId, OrganizationId, PackageId, PerformanceId, RenewalId,
     VenueId,
@@ -44,6 +45,13 @@ pub enum DirectSubject {
     /// A notice to an account that its password was changed.
     #[stored(since = 22)]
     PasswordChanged(AccountId),
+    /// The subscriber's copy of a notice about an order that another person has paid. The number is the time at which
+    /// it was queued, in Unix milliseconds.
+    #[stored(since = 23, fields = 3)]
+    SubscriberNotice(OrderId, OrderNotice, u64),
+    /// The link with which a guest downloads or erases their data. It expires at this time, in Unix milliseconds.
+    #[stored(since = 23)]
+    PersonalDataLink(u64),
 }
 
 /// The start or end of a problem with a venue's box office node.
@@ -117,6 +125,7 @@ impl DirectSubject {
         match self {
             Self::PaymentLink(reservation) => Some(reservation.partition()),
             Self::CustomerEmailConfirmation(customer) => Some(customer.partition()),
+            Self::SubscriberNotice(order, ..) => Some(order.partition()),
             Self::RenewalInvitation(package, _) | Self::RenewalReminder(package, _) => {
                 Some(package.partition())
             }
@@ -124,6 +133,7 @@ impl DirectSubject {
             | Self::HostName(..)
             | Self::LostPaymentRefunded(..)
             | Self::PasswordChanged(_)
+            | Self::PersonalDataLink(_)
             | Self::BoxOffice(..) => None,
         }
     }

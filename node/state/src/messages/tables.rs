@@ -692,6 +692,17 @@ impl<'t> Snapshot<'t> {
         waitlist::entries_after(self.state, &self.names.wishes, performance, behind, limit)
     }
 
+    /// Returns a person's entries on all of the group's waitlists.
+    ///
+    /// # Errors
+    /// Fails on a storage error.
+    pub fn waitlist_entries_of(
+        &self,
+        who: &waitlist::WaitlistMember,
+    ) -> Result<Vec<(PerformanceId, WaitlistEntry)>, FatalError> {
+        waitlist::entries_of(self.state, &self.names.wishes, who)
+    }
+
     /// Returns an upper bound on the length of a performance's waitlist, from its first and last positions.
     ///
     /// # Errors

@@ -246,6 +246,24 @@ pub(super) fn performances_with_waitlist(
     Ok(found)
 }
 
+/// Returns a person's entries on all waitlists, with one lookup for each list.
+pub(super) fn entries_of(
+    state: &ReadTransaction,
+    names: &WaitlistTableNames,
+    who: &WaitlistMember,
+) -> Result<Vec<(PerformanceId, WaitlistEntry)>, FatalError> {
+    let mut found = Vec::new();
+    let Some(positions) = names.wishers.read(state)? else { return Ok(found) };
+    for performance in performances_with_waitlist(state, names, None, usize::MAX)? {
+        if let Some(position) = positions.get((waitlist_shard(performance), performance.0, who.hash()))? {
+            let entry =
+                entries_after(state, names, performance, position.value().saturating_sub(1), 1)?.pop();
+            found.extend(entry.map(|(_position, entry)| (performance, entry)));
+        }
+    }
+    Ok(found)
+}
+
 pub(super) fn length_bound(
     state: &ReadTransaction,
     names: &WaitlistTableNames,

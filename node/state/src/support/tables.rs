@@ -9,7 +9,7 @@ use marquee_ledger::store::record::{decode, encode};
 use marquee_ledger::{AccountId, ConversationId, FatalError};
 use redb::{ReadTransaction, ReadableTable};
 
-use super::entity::{Author, Conversation, ConversationStatus, SupportMessage};
+use super::entity::{Author, Conversation, ConversationStatus, Requester, SupportMessage};
 use crate::shards::ShardStates;
 use crate::tables::{RecordBytes, tables};
 
@@ -227,12 +227,29 @@ impl<'t> Snapshot<'t> {
         before: Option<ConversationId>,
         limit: usize,
     ) -> Result<Vec<Conversation>, FatalError> {
+        self.indexed_conversations(account.partition(), account.0, before, limit)
+    }
+
+    /// Returns all conversations of an account, or of a guest's e-mail address, newest first.
+    ///
+    /// # Errors
+    /// Fails on a storage error.
+    pub fn requester_conversations(&self, requester: &Requester) -> Result<Vec<Conversation>, FatalError> {
+        self.indexed_conversations(requester.shard(), requester.index_key(), None, usize::MAX)
+    }
+
+    fn indexed_conversations(
+        &self,
+        shard: u32,
+        person: u128,
+        before: Option<ConversationId>,
+        limit: usize,
+    ) -> Result<Vec<Conversation>, FatalError> {
         let Some(people) = self.names.people.read(self.state)? else {
             return Ok(Vec::new());
         };
-        let shard = account.partition();
         let end = before.map_or(u128::MAX, |before| before.0);
-        let rows = people.range((shard, account.0, 0)..(shard, account.0, end))?.rev().take(limit);
+        let rows = people.range((shard, person, 0)..(shard, person, end))?.rev().take(limit);
         let ids = rows.map(|row| Ok(ConversationId(row?.0.value().2)));
         ids.filter_map(|id: Result<_, FatalError>| id.and_then(|id| self.conversation(id)).transpose())
             .collect()

@@ -6,7 +6,7 @@
 use std::ops::Bound;
 
 use marquee_ledger::store::record::{decode, encode};
-use marquee_ledger::{FatalError, PerformanceId};
+use marquee_ledger::{FatalError, PerformanceId, TicketId};
 use redb::{ReadTransaction, ReadableTable};
 
 use super::entity::{Device, Registration, RegistrationKey};
@@ -100,6 +100,22 @@ impl<'s> Snapshot<'s> {
         let to = (id.0.saturating_add(1), "", "");
         let rows = table.range((Bound::Excluded(from), Bound::Excluded(to)))?;
         rows.take(limit).map(|row| decode(row?.1.value())).collect()
+    }
+
+    /// Returns the registrations of all passes for a ticket, including those of its earlier holders.
+    pub fn ticket_registrations(
+        &self,
+        performance: PerformanceId,
+        ticket: TicketId,
+    ) -> Result<Vec<Registration>, FatalError> {
+        let Some(table) = self.names.registrations.read(self.state)? else {
+            return Ok(Vec::new());
+        };
+        // In a pass id, a hyphen follows the ticket. A period is the next character.
+        let first = format!("{ticket}-");
+        let end = format!("{ticket}.");
+        let rows = table.range((performance.0, &*first, "")..(performance.0, &*end, ""))?;
+        rows.map(|row| decode(row?.1.value())).collect()
     }
 
     /// Returns the id and revision of each pass on an Apple device.

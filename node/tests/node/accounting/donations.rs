@@ -1,5 +1,6 @@
 //! Donations on documents and in downloads, ticket revenue by event, and the preview of a cancellation.
 
+use marquee_http::credentials::guest_tokens;
 use marquee_state::accounts::Role;
 use serde_json::{Value, json};
 
@@ -12,7 +13,8 @@ use crate::gift_cards::sales::pdf_text;
 use crate::messaging::transactional_email::{start_with_mail, wait_for_email};
 use crate::packages::pages::wait_until;
 use crate::pricing::sales_rule_pages::submit;
-use crate::web::pages::body_text;
+use crate::privacy::guest_links::data_link;
+use crate::web::pages::{Browser, body_text};
 
 const NOTE: &str = "No goods <or> services were provided.";
 
@@ -99,6 +101,76 @@ async fn a_donation_has_its_note_and_counts_once_after_an_exchange_and_a_refund(
     assert_eq!(as_seller(&show, "POST", &format!("{last}/cancellation"), json!({})).await.status, 200);
     let email = wait_for_email(&catcher, "ada@example.com", "Tickets canceled: Harbour Lights").await;
     assert!(email.contains("Your donation (New roof) is refunded too: $300.00"), "{email}");
+    show.close().await;
+}
+
+#[tokio::test]
+async fn a_handover_lists_what_it_deletes_and_the_donor_stays_until_their_erasure() {
+    let show = Box::pin(SalesFixture::open()).await;
+    let held = hold(&show, &add_benefit(&show, 5).await, 30_000).await;
+    let purchase = json!({
+        "holds": [{"hold_id": held["id"], "hold_token": held["token"]}], "payment": {"method": "card_ok"},
+        "name": "Ada", "email": "ada@exmaple.com", "billing_address": "Ada Ltd",
+    });
+    assert_eq!(show.post("/v1/purchases", &[("prefer", "wait=30")], &purchase).await.status, 201);
+    let listed = as_seller(&show, "GET", "/accounting/donations?from=2020-01-01", Value::Null).await.json();
+    let id = listed["items"][0]["booking_id"].as_str().unwrap();
+    let booking = format!("/bookings/{id}");
+    let donors = async || {
+        download(&show, "/organizer/accounting/donations.csv?from=2020-01-01", &["donor", "donor_email"])
+            .await
+    };
+    let corrected =
+        as_seller(&show, "PATCH", &booking, json!({"email": "ada@example.com", "reason": "Typo"})).await;
+    assert_shows(&corrected, 200, &["Ada Ltd"]);
+
+    let mut staff = organizer_browser(&show.house);
+    let path = format!("/organizer/orders/{id}/buyer");
+    let form = staff.get(&path).await;
+    let fields = [("name", "Bo"), ("email", "bo@example.com"), ("kind", "handover"), ("reason", "Gift")];
+    let review = staff.submit(&form, &path, &fields).await;
+    assert_shows(
+        &review,
+        200,
+        &["buyer-loses\">The billing address", "buyer-donor", "Hand over and send tickets"],
+    );
+    assert!(!body_text(&review).contains("The phone number"));
+    let back = [fields.as_slice(), &[("edit", "yes")]].concat();
+    let typed = ["buyer-form", "value=\"bo@example.com\"", "value=\"handover\" checked", "value=\"Gift\""];
+    assert_shows(&staff.submit(&review, &path, &back).await, 200, &typed);
+
+    let handover = json!({"name": "Bo", "email": "bo@example.com", "reason": "Gift"});
+    let handed = as_seller(&show, "PATCH", &booking, handover).await;
+    assert_eq!(handed.status, 200);
+    assert!(!body_text(&handed).contains("Ada Ltd"));
+    assert_eq!(donors().await, ["Ada ada@example.com"]);
+    for step in ["cancel", "cancel?review=all"] {
+        let page = staff.get(&format!("{booking}/{step}")).await;
+        assert_shows(&page, 200, &["the payment method that paid for the booking"]);
+    }
+
+    let mut guest = Browser::new(&show.house);
+    let link = data_link(&show, "ada@example.com");
+    let page = guest.get(&link).await;
+    assert_shows(&page, 200, &["Payment records are kept"]);
+    assert!(!body_text(&page).contains("stay valid") && !body_text(&page).contains("go on sale"));
+    let export = guest.get(&format!("{link}/export.json")).await.json();
+    assert_eq!(export["donations"][0]["amount"], json!({"amount": 30_000, "currency": "USD"}));
+    assert!(export["donations"][0]["donated_at"].is_string());
+    assert!(!export.to_string().contains("bo@example.com"), "{export}");
+
+    let selling = &show.house.app.selling;
+    let order = || selling.order_with_receipt(id.parse().unwrap()).unwrap().unwrap().order;
+    let token = guest_tokens::encode(order().secret);
+    let own_name = json!({"billing_address": "Bo"});
+    let claimed =
+        show.post(&format!("/v1{booking}/documents"), &[("x-order-token", &token)], &own_name).await;
+    claimed.assert_problem(403, "forbidden");
+
+    let erasure = selling.erase_guest(&"ada@example.com".parse().unwrap()).await.unwrap();
+    assert_eq!(erasure.erased, [order().id].into());
+    assert_eq!(donors().await, [" "]);
+    assert_eq!(order().buyer.name, "Bo");
     show.close().await;
 }
 

@@ -115,7 +115,7 @@ async fn a_buyer_gets_a_receipt_then_an_invoice_and_a_credit_note() {
     let stranger = show.bearer(STRANGER, &[Role::Organizer]);
     show.get(&list, &[("authorization", stranger.as_str())]).await.assert_problem(403, "forbidden");
 
-    let change = json!({"email": "eve@example.com", "reason": "Someone else attends"});
+    let change = json!({"email": "eve@example.com", "handover": true, "reason": "Someone else attends"});
     assert_eq!(show.send("PATCH", &booking, &organizer, &change).await.status, 200);
     let changed = show.house.app.selling.order_with_receipt(order["id"].as_str().unwrap().parse().unwrap());
     let token = guest_tokens::encode(changed.unwrap().unwrap().order.secret);

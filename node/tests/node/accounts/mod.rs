@@ -2,7 +2,7 @@
 
 pub(crate) mod access_matrix;
 pub(crate) mod email_verification;
-mod reviews_and_follows;
+pub(crate) mod reviews_and_follows;
 pub(crate) mod sessions;
 mod two_factor;
 mod watchlists;

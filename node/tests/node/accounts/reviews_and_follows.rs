@@ -7,6 +7,7 @@ use marquee_state::catalog::{Action, ActionRequest, Actor, Outcome};
 use serde_json::{Value, json};
 
 use crate::accounts::email_verification::sign_in_browser;
+use crate::checkout::page::assert_shows;
 use crate::fixtures::sales_fixture::{ORGANIZER, PASSWORD, STRANGER, SalesFixture};
 use crate::fixtures::test_node::TestResponse;
 use crate::web::pages::{Browser, assert_page, body_text};
@@ -30,9 +31,9 @@ async fn buy_a_seat(show: &SalesFixture, seat: usize, by: &str) {
     assert_eq!(booked.json()["status"], "booked", "{booked:?}");
 }
 
-/// Moves the performance's start four hours into the past.
-async fn move_start_to_past(show: &SalesFixture) {
-    let starts_at_ms = show.house.app.now_ms() - 4 * HOUR_MS;
+/// Moves the performance's start this many hours into the past.
+pub(crate) async fn move_start_to_past(show: &SalesFixture, hours: u64) {
+    let starts_at_ms = show.house.app.now_ms() - hours * HOUR_MS;
     let schedule = Schedule { starts_at_ms, on_sale_until_ms: starts_at_ms, ..Schedule::PLACEHOLDER };
     let action = Action::Reschedule { performance: show.performance, version: None, schedule };
     let command = ActionRequest { by: Actor { account: ORGANIZER, operator: false }, action };
@@ -52,7 +53,7 @@ async fn only_past_attendees_can_review_an_event() {
 
     // Reviewing requires a ticket for a performance that is over.
     put(&show, &mine, &ann, &good).await.assert_problem(403, "no-ticket");
-    move_start_to_past(&show).await;
+    move_start_to_past(&show, 4).await;
     put(&show, &mine, &bob, &good).await.assert_problem(403, "no-ticket");
     show.send("PUT", &mine, &[], &good).await.assert_problem(401, "unauthenticated");
     for (body, status, code) in [
@@ -91,7 +92,7 @@ async fn organizers_answer_reviews_and_support_hides_them() {
     let show = SalesFixture::without_webhooks().await;
     let ann = show.sign_up("ann@example.com", "Ann Archer").await;
     buy_a_seat(&show, 0, &ann).await;
-    move_start_to_past(&show).await;
+    move_start_to_past(&show, 4).await;
     let reviews = format!("/v1/events/{}/reviews", show.event);
     put(&show, &format!("{reviews}/mine"), &ann, &json!({"stars": 1, "text": "Cold"})).await;
 
@@ -130,7 +131,7 @@ async fn review_form_keeps_its_input() {
     let ann = show.sign_up("ann@example.com", "Ann Archer").await;
     show.sign_up("bob@example.com", "Bob Baker").await;
     buy_a_seat(&show, 0, &ann).await;
-    move_start_to_past(&show).await;
+    move_start_to_past(&show, 4).await;
     let event = format!("/events/{}", show.event);
     let review = format!("{event}/review");
     let mut ann = Browser::new(&show.house);
@@ -191,7 +192,7 @@ async fn a_deleted_account_leaves_no_review() {
         let show = SalesFixture::without_webhooks().await;
         let ann = show.sign_up("ann@example.com", "Ann Archer").await;
         buy_a_seat(&show, 0, &ann).await;
-        move_start_to_past(&show).await;
+        move_start_to_past(&show, 4).await;
         let reviews = format!("/v1/events/{}/reviews", show.event);
         put(&show, &format!("{reviews}/mine"), &ann, &json!({"stars": 3})).await;
         let mut changes = show.house.app.replica.context().spread.changes();
@@ -200,7 +201,9 @@ async fn a_deleted_account_leaves_no_review() {
             let page = browser.get("/account").await;
             let gone =
                 browser.submit_once(&page, "/account/deletion", &[("current_password", PASSWORD)]).await;
-            assert_eq!(gone.header("location"), "/");
+            assert_eq!(gone.header("location"), "/account-deleted?retained=");
+            assert_shows(&page, 200, &["their seats will go on sale"]);
+            assert_shows(&browser.get("/account-deleted?retained=").await, 200, &["kept for you go on sale"]);
         } else {
             let gone = delete(&show, "/v1/accounts/me", &ann, &json!({"current_password": PASSWORD})).await;
             assert_eq!(gone.status, 204);

@@ -8,10 +8,12 @@ use marquee_services::box_office::read_ledger;
 use marquee_state::accounts::command::UpdateAccount;
 use marquee_state::accounts::{Command, EmailAddress, Password, Role, Roles, SessionId};
 use marquee_state::directory::PENDING_EMAIL_CHANGES_RECORD;
+use marquee_state::messages::Topic;
 use serde_json::{Value, json};
 
 use super::{OfficeClient, expect_str, open_till, till_path};
 use crate::customers::audiences::{all_items, buy, sell};
+use crate::customers::consent::{stop_announcements, stopped_topics};
 use crate::fixtures::sales_fixture::{STRANGER, SalesFixture};
 use crate::fixtures::test_cluster::with_timeout;
 use crate::messaging::transactional_email::start_with_mail;
@@ -133,6 +135,21 @@ async fn bookings_renewals_and_consent_follow_an_account_and_its_revert() {
     eventually(|| buyer_email(app, expect_str(&booking["id"])).is_empty()).await;
     let ended = all_items(&seller, "consent-withdrawals?since=").await;
     assert_eq!((ended.len(), &ended[0]["email"], &ended[0]["booking_id"]), (1, &Value::Null, &booking["id"]));
+    show.close().await;
+}
+
+#[tokio::test]
+async fn an_opt_out_from_one_seller_follows_an_account() {
+    let (show, catcher) = Box::pin(start_with_mail()).await;
+    let app = &show.house.app;
+    let (_office, seller, _clerk) = open_till(&show).await;
+    buy(&show, show.performance, json!({"email": "ada@example.com", "name": "Ada"})).await;
+    stop_announcements(&show, &catcher, &seller, "ada@example.com").await;
+    let ada = create_confirmed_account(app, "ada@example.com").await;
+
+    change_email(app, ada, "eve@example.org").await;
+    eventually(|| has_no_pending_change(app)).await;
+    assert_eq!(stopped_topics(&show, "eve@example.org").await, [Topic::Announcements]);
     show.close().await;
 }
 

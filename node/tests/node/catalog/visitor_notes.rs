@@ -5,9 +5,10 @@ use serde_json::{Value, json};
 
 use crate::back_office::organizer_browser;
 use crate::checkout::page::assert_shows;
-use crate::fixtures::sales_fixture::{ORGANIZER, SalesFixture};
+use crate::fixtures::sales_fixture::{ORGANIZER, STRANGER, SalesFixture};
 use crate::fixtures::test_node::TestResponse;
 use crate::gift_cards::sales::pdf_text;
+use crate::web::pages::body_text;
 
 /// Updates an event through the API, with `fields` besides its title.
 pub(crate) async fn put_event(show: &SalesFixture, event: &str, mut fields: Value) -> TestResponse {
@@ -21,7 +22,11 @@ pub(crate) async fn put_event(show: &SalesFixture, event: &str, mut fields: Valu
 async fn a_note_stays_until_it_is_replaced_or_removed() {
     let show = Box::pin(SalesFixture::open()).await;
     let event = show.event.to_string();
-    let stored = async || show.get(&format!("/v1/events/{event}"), &[]).await.json()["visitor_note"].take();
+    let bearer = show.bearer(ORGANIZER, &[Role::Organizer]);
+    let stored = async || {
+        show.get(&format!("/v1/events/{event}"), &[("authorization", &bearer)]).await.json()["visitor_note"]
+            .take()
+    };
     let saved = put_event(&show, &event, json!({"visitor_note": " Side <door>\r\nNo bags "})).await;
     assert_eq!(saved.json()["visitor_note"], "Side <door>\nNo bags");
 
@@ -46,13 +51,35 @@ async fn a_note_stays_until_it_is_replaced_or_removed() {
     assert_shows(&seller.submit_once(&form, &edit, &fields).await, 303, &[]);
     assert_eq!(stored().await, Value::Null);
 
-    let bearer = show.bearer(ORGANIZER, &[Role::Organizer]);
     let events =
         json!([{"kind": "talk", "title": "A"}, {"kind": "talk", "title": "B", "visitor_note": "Gate 2"}]);
     let path = marquee_http::routes::EVENTS_BATCH.path;
     let created = show.post(path, &[("authorization", &bearer)], &json!({"events": events})).await.json();
     assert_eq!(created["items"][0]["visitor_note"], Value::Null);
     assert_eq!(created["items"][1]["visitor_note"], "Gate 2");
+    show.close().await;
+}
+
+#[tokio::test]
+async fn only_the_seller_and_ticket_holders_get_the_note() {
+    let show = Box::pin(SalesFixture::open()).await;
+    let event = format!("/v1/events/{}", show.event);
+    put_event(&show, &show.event.to_string(), json!({"visitor_note": "Door code"})).await;
+    let seller = show.bearer(ORGANIZER, &[Role::Organizer]);
+    let own = show.get(&event, &[("authorization", &seller)]).await;
+    assert_eq!(own.json()["visitor_note"], "Door code");
+    assert_eq!(own.header("cache-control"), "private, no-store");
+
+    let stranger = show.bearer(STRANGER, &[Role::Organizer]);
+    for path in [&event, &format!("{event}/details"), "/v1/events"] {
+        for headers in [&[][..], &[("authorization", stranger.as_str())]] {
+            let public = show.get(path, headers).await;
+            assert!(body_text(&public).contains("Harbour Lights"), "{public:?}");
+            assert!(!body_text(&public).contains("Door code"), "{path}");
+        }
+    }
+    let order = show.book(&show.hold(&[0]).await, "card_ok").await.json();
+    assert_eq!(order["tickets"][0]["visitor_note"], "Door code");
     show.close().await;
 }
 

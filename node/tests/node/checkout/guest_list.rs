@@ -60,7 +60,7 @@ async fn pasted_guests_are_previewed_added_once_and_removed() {
     }
 
     let support = show.bearer(STRANGER, &[Role::Support]);
-    let request = json!({"attendee_name": "BEN"});
+    let request = json!({"attendee_name": "BEN", "attendee_bookings": [booking]});
     let erased = show.post("/v1/guest-erasures", &[("authorization", &support)], &request).await.json();
     assert_eq!(erased["orders"], json!([{"order_id": booking, "status": "erased", "reason": null}]));
     assert!(!organizer.get(&api).await.to_string().contains("\"Ben\""));

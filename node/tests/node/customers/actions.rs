@@ -29,7 +29,7 @@ async fn api_key(seller: &OfficeClient, role: &str, venues: &[&Value]) -> Office
 }
 
 /// Creates another venue of the seller, and returns its performance.
-async fn open_annex(seller: &OfficeClient) -> Value {
+pub(super) async fn open_annex(seller: &OfficeClient) -> Value {
     let facts = json!({
         "kind": "theater", "name": "Annex", "city": "London", "country": "GB",
         "point": {"lat": 51.5, "lon": -0.1}, "time_zone": "UTC",
@@ -49,12 +49,12 @@ async fn open_annex(seller: &OfficeClient) -> Value {
     let event = seller.post("events", json!({"title": "Endgame", "kind": "theatre"})).await;
     let performance = json!({
         "event_id": event["id"], "hall_id": hall["id"], "starts_at": "2099-06-10T19:30", "currency": "USD",
-        "prices": [{"category": "stalls", "amount": 2_000}],
+        "prices": [{"category": "stalls", "amount": 2_000}], "ticket_limit": 20,
     });
     seller.post("performances", performance).await
 }
 
-async fn buy(show: &SalesFixture, performance: &Value, name: &str, email: &str) -> Value {
+pub(super) async fn buy(show: &SalesFixture, performance: &Value, name: &str, email: &str) -> Value {
     let body = json!({
         "performance_id": performance["id"], "best_available": {"quantity": 1}, "payment": {"method": "card_ok"},
         "email": email, "name": name,
@@ -234,8 +234,11 @@ async fn staff_merge_two_customers_and_move_a_booking() {
     let other = field_value(&review, "customer");
     assert_shows(&staff.submit(&review, &form, &[("customer", &other), ("phone", "other")]).await, 303, &[]);
     let merged = customer(&anne).await;
-    assert_eq!(merged["contact"], json!({"phone": "312 555 0199", "address": "1 Quay", "note": "Aisle"}));
-    assert_eq!((&merged["name"], &merged["customer_name"]), (&json!("Anne Lee"), &json!("Ann Lee")));
+    assert_eq!(
+        merged["contact"],
+        json!({"phone": "312 555 0199, 312 555 0100", "address": "1 Quay", "note": "Aisle\nDonor"})
+    );
+    assert_eq!((&merged["name"], &merged["customer_name"]), (&json!("Ann Lee"), &json!("Ann Lee")));
     let again = seller.send("POST", &format!("customers/{ann}/merge"), json!({"customer": anne})).await;
     again.assert_problem(409, "customer-conflict");
 
@@ -380,7 +383,7 @@ async fn add_people<'s>(
 }
 
 /// Pays a subscriber's renewal as `ada@example.com`.
-async fn renew_for(show: &SalesFixture, package: &str, renewal: &str) -> TestResponse {
+pub(super) async fn renew_for(show: &SalesFixture, package: &str, renewal: &str) -> TestResponse {
     let id = package.trim_start_matches("/packages/").parse().unwrap();
     let state = show.house.app.replica.snapshot().unwrap();
     let stored = state.ledger().unwrap().renewal(id, renewal.parse().unwrap()).unwrap().unwrap();
@@ -397,11 +400,18 @@ async fn each_persons_details_are_only_on_their_page_and_download_until_they_are
     let (_office, seller, clerk) = open_till(&show).await;
     let (mut people, season, package) = Box::pin(add_people(&show, &seller, &clerk)).await;
     let mut staff = organizer_browser(&show.house);
-    for (name, count) in [("mothername", 1), ("daughtername", 0), ("namesake", 2), ("waitingname", 1)] {
+    for (name, rows, matches) in
+        [("mothername", 1, 0), ("daughtername", 1, 0), ("namesake", 2, 0), ("waitingname", 0, 1)]
+    {
         let found = staff.get(&format!("/organizer/customers?q={name}")).await;
         let links = body_text(&found).matches("customer-match\"><span class=\"breakable\"><a ").count();
-        assert_eq!(links, count, "{name}");
+        let listed = body_text(&found).matches("data-testid=\"customer\"").count();
+        assert_eq!((listed, links), (rows, matches), "{name}");
     }
+    let listed = seller.get("people").await;
+    let row =
+        |name: &str| listed["items"].as_array().unwrap().iter().find(|row| row["name"] == name).unwrap();
+    assert_eq!((&row("Kim unclename")["orders"], &row("Ada")["booking_id"]), (&json!(0), &Value::Null));
     while let Some(erased) = people.last() {
         for person in &people {
             let page = staff.get(&person.page).await;

@@ -17,10 +17,10 @@ use crate::web::pages::body_text;
 type CsvRow = BTreeMap<String, String>;
 
 /// A linear congruential generator.
-struct Seed(u64);
+pub(super) struct Seed(pub(super) u64);
 
 impl Seed {
-    fn below(&mut self, end: u64) -> u64 {
+    pub(super) fn below(&mut self, end: u64) -> u64 {
         self.0 = self.0.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1_442_695_040_888_963_407);
         (self.0 >> 33) % end
     }
@@ -58,7 +58,7 @@ fn event_of(show: &SalesFixture, performance: PerformanceId) -> EventId {
     show.house.app.selling.performance(performance).unwrap().event
 }
 
-async fn download(show: &SalesFixture, path: &str) -> Vec<CsvRow> {
+pub(super) async fn download(show: &SalesFixture, path: &str) -> Vec<CsvRow> {
     let response = organizer_browser(&show.house).get(path).await;
     assert_shows(&response, 200, &[]);
     let text = body_text(&response).trim_start_matches('\u{feff}');
@@ -217,12 +217,18 @@ async fn a_shared_email_address_is_listed_with_only_its_last_buyers_details() {
     for (name, note) in [("Bo Lee", "About Bo Lee"), ("Di Lee", "")] {
         buy(&show, show.performance, json!({"email": family, "name": name})).await;
         let rows = download(&show, "/organizer/customers.csv").await;
-        assert_eq!((rows.len(), rows[0]["name"].as_str(), rows[0]["note"].as_str()), (1, name, note));
-        assert_eq!(seller.get("customers").await["items"][0]["contact"]["note"], note);
+        // An order under a further name belongs to the oldest customer.
+        let person = if note.is_empty() { "Ann Lee" } else { name };
+        assert_eq!((rows.len(), rows[0]["name"].as_str()), (3, person));
+        assert_eq!(rows[0]["note"], format!("About {person}"));
+        let items = all_items(&seller, "customers?q=").await;
+        assert_eq!((items.len(), &items[0]["name"]), (1, &json!(name)));
+        assert_eq!(items[0]["contact"]["note"], note);
     }
     buy(&show, show.performance, json!({"email": family, "name": "Bo Lee", "marketing_consent": true})).await;
     let last = buy(&show, show.performance, json!({"email": family, "name": "Cy Lee"})).await;
     let rows = download(&show, "/organizer/customers.csv?consent=yes").await;
+    assert_eq!(rows.len(), 1);
     assert_eq!((rows[0]["name"].as_str(), rows[0]["consent_name"].as_str()), ("Cy Lee", "Bo Lee"));
     let page = format!("/organizer/orders/{}/customer", expect_str(&last["id"]));
     assert_shows(&organizer_browser(&show.house).get(&page).await, 200, &["Bo Lee gave this consent"]);
@@ -253,7 +259,13 @@ async fn withdrawals_list_every_consent_that_has_ended_and_no_erased_email_addre
     }
     buy(&show, show.performance, consent("returns")).await;
     let handed = format!("bookings/{}", expect_str(&bookings["handed"]["id"]));
-    seller.send_ok("PATCH", &handed, json!({"email": "other@example.com", "reason": "Resold"})).await;
+    seller
+        .send_ok(
+            "PATCH",
+            &handed,
+            json!({"email": "other@example.com", "handover": true, "reason": "Resold"}),
+        )
+        .await;
 
     let rows = download(&show, "/organizer/customers/withdrawals.csv?since=2020-01-01").await;
     let listed: Vec<_> = rows.iter().map(|row| (row["email"].as_str(), row["reason"].as_str())).collect();

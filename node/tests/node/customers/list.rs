@@ -84,7 +84,8 @@ async fn customers_are_listed_with_their_latest_explicit_choice() {
     assert!(body_text(&staff.get(export).await).contains("ada@example.com,Kim,2,2,"));
     let history = staff.get(&format!("{order}/customer")).await;
     assert_eq!(body_text(&history).matches("data-testid=\"purchase\"").count(), 2);
-    staff.submit(&history, &format!("{order}/consent-withdrawal"), &[]).await;
+    let withdrawal = format!("/organizer/customers/{}/consent-withdrawal", again["id"].as_str().unwrap());
+    staff.submit(&history, &withdrawal, &[]).await;
     assert!(!body_text(&staff.get(export).await).contains("ada@example.com"));
 
     let last = buy(&show, "ada@example.com", 4, true).await;

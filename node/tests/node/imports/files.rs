@@ -154,7 +154,13 @@ async fn import_series(show: &SalesFixture, entries: &[&str], confirmed: Confirm
     let writer = CatalogWriter::new(app.replica.clone(), ORGANIZER, false);
     let selling = SalesDefaults::default();
     let importer = Importer { writer: &writer, sales: &app.selling, selling: &selling, images: None };
-    let input = ImportInput::from_bytes("run.ics", text.as_bytes(), None, None).unwrap();
+    let input = ImportInput::from_bytes(
+        "run.ics",
+        text.as_bytes(),
+        None,
+        marquee_formats::import::EncodingHints::default(),
+    )
+    .unwrap();
     let checked = input.check(&given, importer.context()).unwrap();
     let options = ImportOptions { update: true, confirmed, ..ImportOptions::default() };
     importer.run(&checked, &options, &|_progress| ()).await.unwrap()

@@ -131,6 +131,18 @@ fn file_as_workbook() -> Vec<u8> {
 }
 
 #[tokio::test]
+async fn the_sellers_country_decides_an_ambiguous_encoding() {
+    let show = SalesFixture::open().await;
+    let file = b"order,seat,price,status,note\n1,A1,45,paid,\xa345\n";
+    let path = format!("/v1/order-imports?performance={}&dry_run=true&interactive=true", show.performance);
+    let request =
+        build_request("POST", &path).header("authorization", show.bearer(ORGANIZER, &[Role::Organizer]));
+    let preview = show.house.send(request.body(Full::from(file.to_vec())).unwrap()).await.json();
+    assert_eq!(preview["sample"][0]["cells"]["note"], "£45", "{preview}");
+    show.close().await;
+}
+
+#[tokio::test]
 async fn file_is_previewed_imported_once_and_undone() {
     let show = SalesFixture::open().await;
     let unsold = show.seat_statuses().await;

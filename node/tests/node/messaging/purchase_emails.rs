@@ -182,7 +182,8 @@ async fn correcting_the_buyer_covers_the_ticked_exchanges() {
     let ended = staff.get(&format!("/organizer/orders/{}/buyer", id(&bookings[0]))).await;
     let path = ended.header("location");
     let form = staff.follow(&ended).await;
-    let mut fields = vec![("name", "Bo"), ("email", "bo@example.com"), ("reason", "Typo")];
+    let mut fields =
+        vec![("name", "Bo"), ("email", "bo@example.com"), ("kind", "correction"), ("reason", "Typo")];
     let review = Box::pin(staff.submit_once(&form, path, &fields)).await;
     let seen = field_value(&review, "seen");
     assert_shows(&review, 200, &["Also change the tickets for Proof", id(&exchanged)]);

@@ -131,7 +131,13 @@ async fn check_bookings_and_seats(cluster: &TestCluster, on_sale: &PerformanceOn
         assert_eq!(counts[0].map(|seats| (seats.booked, seats.held)), Some((2, 1)), "node {node}");
     }
     let export = send_ok(cluster, "GET", "/v1/accounts/me/export", Value::Null).await;
-    assert_eq!(export["bookings"][0]["tickets"], expected["tickets"]);
+    let exported = &export["bookings"][0];
+    let ticket = &exported["tickets"][0];
+    assert_eq!(
+        [&ticket["status"], &ticket["attendee"], &exported["door_note"]],
+        ["blocked", "Ida", "Stolen"]
+    );
+    assert!(ticket["code"].is_null());
 }
 
 async fn check_reviews(cluster: &TestCluster, on_sale: &PerformanceOnSale) {

@@ -38,15 +38,19 @@ async fn correcting_the_buyer_email_revokes_the_old_recipients_access() {
     let wrong = ben.submit(&form, &at, &[("name", "Ada"), ("email", "ada@"), ("reason", "")]).await;
     assert_eq!(wrong.status, 422);
     let typed = [("name", "Ada L."), ("email", "ada.l@example.com"), ("reason", "It was <mistyped>")];
-    let review = ben.submit(&wrong, &at, &typed).await;
+    let [name, email, reason] = typed;
+    let undecided = ben.submit(&wrong, &at, &typed).await;
+    assert_eq!(undecided.status, 422);
+    assert!(body_text(&undecided).contains("Choose whether the same person or another person"));
+    let kind = ("kind", "correction");
+    let review = ben.submit(&undecided, &at, &[name, email, kind, reason]).await;
     assert!(body_text(&review).contains("data-testid=\"buyer-review\""), "{}", body_text(&review));
     show.get(&format!("/v1/bookings/{order}"), &[("x-order-token", &token)]).await.json();
 
     let seen = field_value(&review, "seen");
-    let [name, email, reason] = typed;
-    let late = ben.submit(&review, &at, &[name, email, reason, ("seen", "1")]).await;
+    let late = ben.submit(&review, &at, &[name, email, kind, reason, ("seen", "1")]).await;
     assert_eq!(late.status, 409, "a stale review is rejected");
-    let done = ben.submit(&late, &at, &[name, email, reason, ("seen", &seen)]).await;
+    let done = ben.submit(&late, &at, &[name, email, kind, reason, ("seen", &seen)]).await;
     let page = ben.follow(&done).await;
     assert!(body_text(&page).contains("ada.l@example.com") && !body_text(&page).contains("<mistyped>"));
     assert!(body_text(&page).contains("Ben Baker"), "the page names the agent: {}", body_text(&page));

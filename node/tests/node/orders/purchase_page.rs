@@ -51,11 +51,13 @@ impl<'s> Subscription<'s> {
     pub(crate) async fn change_buyer(&self, position: usize) {
         let mut staff = organizer_browser(&self.show.house);
         let path = format!("/organizer/orders/{}/buyer", self.orders[position].id);
-        let [name, email, reason] = [("name", "Bo"), ("email", "bo@example.com"), ("reason", "Typo")];
+        let [name, email, kind, reason] =
+            [("name", "Bo"), ("email", "bo@example.com"), ("kind", "handover"), ("reason", "Gift")];
         let form = staff.get(&path).await;
-        let review = Box::pin(staff.submit(&form, &path, &[name, email, reason])).await;
+        let review = Box::pin(staff.submit(&form, &path, &[name, email, kind, reason])).await;
         let seen = field_value(&review, "seen");
-        let done = Box::pin(staff.submit(&review, &path, &[name, email, reason, ("seen", &seen)])).await;
+        let done =
+            Box::pin(staff.submit(&review, &path, &[name, email, kind, reason, ("seen", &seen)])).await;
         assert_shows(&done, 303, &[]);
     }
 }

@@ -32,7 +32,7 @@ pub(crate) const SUBSCRIBERS: &str = "Name;E-mail;Row;Seat\nAda King;ada@example
 /// Two plays at $45 a seat, as the ids of each event and its performance.
 pub(crate) struct Season<'s> {
     show: &'s SalesFixture,
-    plays: Vec<(String, String)>,
+    pub(crate) plays: Vec<(String, String)>,
 }
 
 impl<'s> Season<'s> {
@@ -360,6 +360,8 @@ async fn imported_subscribers_can_export_and_erase_their_data() {
     wait_until(async || season.seats().await == "ffffffkfff").await;
     let list = organizer_browser(&show.house).get(&format!("/organizer{package}/renewals")).await;
     assert_shows(&list, 200, &["count-open\">1<", "count-released\">0<"]);
+    assert_eq!(season.import(&package, "", SUBSCRIBERS).await["erased_lines"], json!([2, 4]));
+    assert_eq!(season.seats().await, "ffffffkfff");
     show.close().await;
 }
 
@@ -410,7 +412,8 @@ async fn staff_replace_a_canceled_date_and_sell_it_to_a_subscriber() {
     let order = format!("/organizer/orders/{subscription}");
     let review = seller.get(&format!("{order}/refund?what=remaining&review=yes")).await;
     assert_shows(&review, 200, &["The tickets for Faust", "stay valid"]);
-    let change = [("name", "Bo"), ("email", "bo@example.com"), ("reason", "Handed over")];
+    let change =
+        [("name", "Bo"), ("email", "bo@example.com"), ("kind", "handover"), ("reason", "Handed over")];
     assert_shows(
         &post(&mut seller, &format!("{order}/buyer"), &change).await,
         200,

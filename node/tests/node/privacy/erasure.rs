@@ -152,7 +152,11 @@ async fn erased_people_remain_in_no_table() {
     assert!(body_text(&browser.follow(&opened).await).contains(&path));
     let review = browser.get(&path).await;
     let done = browser.submit(&review, &path, &[]).await;
-    assert!(body_text(&done).contains("Your personal data has been erased."), "{}", body_text(&done));
+    assert!(
+        body_text(&done).contains("Your personal data has been erased from this booking."),
+        "{}",
+        body_text(&done)
+    );
     assert_eq!(browser.get(&booking).await.status, 200);
 
     let question =
@@ -200,9 +204,22 @@ async fn support_erases_an_attendee_who_bought_nothing() {
     let order = show.post("/v1/bookings", &[("prefer", "wait=30")], &purchase).await.json();
     assert!(!tables_with(&show, "erasedattendee").is_empty());
     let support = show.bearer(STRANGER, &[Role::Support]);
-    let request = json!({"attendee_name": "KIM Erasedattendee"});
-    let result = show.post("/v1/guest-erasures", &[("authorization", &support)], &request).await.json();
+    let hold = show.hold(&[2]).await;
+    let purchase = json!({
+        "hold_id": hold["id"], "hold_token": hold["token"], "payment": {"method": "card_ok"},
+        "email": "bob@example.com", "attendees": ["Kim erasedattendee"],
+    });
+    let namesakes = show.post("/v1/bookings", &[("prefer", "wait=30")], &purchase).await.json();
+    let erase = async |bookings: &[&serde_json::Value]| {
+        let request = json!({"attendee_name": "KIM Erasedattendee", "attendee_bookings": bookings});
+        show.post("/v1/guest-erasures", &[("authorization", &support)], &request).await.json()
+    };
+    let review = erase(&[]).await;
+    assert_eq!((&review["orders"], review["attendee_matches"].as_array().unwrap().len()), (&json!([]), 2));
+    let result = erase(&[&order["id"]]).await;
     assert_eq!(result["orders"], json!([{"order_id": order["id"], "status": "erased", "reason": null}]));
+    assert_eq!(erase(&[]).await["attendee_matches"], json!([review["attendee_matches"][1]]));
+    erase(&[&namesakes["id"]]).await;
     wait_until_erased(&show, &["erasedattendee"]).await;
     assert!(!tables_with(&show, "otherattendee").is_empty());
     show.close().await;

@@ -155,6 +155,7 @@ async fn only_the_seller_cancels_counter_tickets() {
         secret: Secret(1),
         seller: String::new(),
         options: None,
+        has_marketing_consent: false,
     };
     let till_transaction = TillTransaction {
         sale: Some(sale),

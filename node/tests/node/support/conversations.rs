@@ -8,6 +8,7 @@ use serde_json::{Value, json};
 
 use crate::fixtures::sales_fixture::{BUYER, ORGANIZER, PASSWORD, STRANGER, SalesFixture};
 use crate::messaging::transactional_email::{first_link, start_with_mail, wait_for_email};
+use crate::privacy::guest_links::data_link;
 use crate::web::pages::{Browser, body_text, field_value};
 
 /// Returns a browser signed in with the given staff roles.
@@ -380,6 +381,10 @@ async fn a_requester_cannot_learn_whether_a_booking_exists() {
         let path = sent.header("location").replace("/conversations", "/v1/support");
         let own = show.get(&path, &[("x-conversation-token", token)]).await.json();
         assert_eq!((&own["subject"], &own["order_id"]), (&json!(format!("Hi [{number}]")), &Value::Null));
+        let download =
+            guest.get(&format!("{}/export.json", data_link(&show, "max@example.com"))).await.json();
+        let newest = &download["conversations"][0];
+        assert_eq!((&newest["subject"], &newest["order_id"]), (&own["subject"], &Value::Null));
 
         // A booking number does not give away the rest of an id.
         let guess =

@@ -16,7 +16,7 @@ use crate::gift_cards::sales::pdf_text;
 use crate::messaging::transactional_email::{start_with_mail, wait_for_email};
 use crate::web::pages::{Browser, body_text};
 
-async fn set_policy(show: &SalesFixture, policy: Value) {
+pub(super) async fn set_policy(show: &SalesFixture, policy: Value) {
     let saved = put_event(show, &show.event.to_string(), json!({"ticket_policy": policy})).await;
     assert_eq!(saved.status, 200, "{saved:?}");
 }
@@ -31,7 +31,7 @@ async fn buy(show: &SalesFixture, performance: &str, attendees: Value) -> TestRe
 }
 
 /// Changes the name on a booking's first ticket as its buyer.
-async fn rename(show: &SalesFixture, booking: &Value, name: &str) -> TestResponse {
+pub(super) async fn rename(show: &SalesFixture, booking: &Value, name: &str) -> TestResponse {
     let path = format!("/v1/bookings/{}/attendees", expect_str(&booking["id"]));
     let body = json!({"names": {expect_str(&booking["tickets"][0]["id"]): name}});
     show.send("PATCH", &path, &[("x-order-token", expect_str(&booking["token"]))], &body).await
@@ -70,7 +70,7 @@ async fn the_checkout_requires_names_and_the_tickets_show_them() {
         let id = PassId { ticket: order.ticket(0), serial, language: "en".to_owned() };
         let pass = app.pass_composer().pass(&stored, &id).unwrap().unwrap();
         assert_eq!(
-            pass.notes.iter().any(|note| note.value == "Ida Lund"),
+            pass.attendee.is_some_and(|name| name.value == "Ida Lund"),
             is_named,
             "a void pass has no name"
         );
@@ -97,7 +97,11 @@ async fn the_door_follows_a_changed_name_until_the_ticket_is_used() {
     assert_eq!(rename(&show, &booking, "Jo Berg").await.json()["tickets"][0]["attendee"], "Jo Berg");
     let after = versions().await;
     assert!(before[0] != after[0] && before[1] != after[1], "{before:?} {after:?}");
-    assert_eq!(door("names").await["guests"][0]["tickets"][0]["name"], "Jo Berg");
+    let unencrypted = door("names").await["guests"][0]["tickets"][0].take();
+    assert_eq!(unencrypted["name"], "Jo Berg");
+    let mut fields = Vec::from_iter(unencrypted.as_object().unwrap().keys());
+    fields.sort();
+    assert_eq!(fields, ["category", "id", "name", "place"]);
 
     for scope in [format!("performance_id={performance}"), "all_performances=true".to_owned()] {
         let search =

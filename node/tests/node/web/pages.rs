@@ -482,7 +482,7 @@ async fn account_is_created_edited_and_deleted_through_pages() {
     assert_page(&kept, 403, "Account");
     let gone =
         browser.submit(&account, "/account/deletion", &[("current_password", "a quiet evening")]).await;
-    browser.follow(&gone).await;
+    assert_page(&browser.follow(&gone).await, 200, "Your account has been deleted");
     assert_eq!(browser.get("/account").await.status, 303);
     show.close().await;
 }

@@ -81,12 +81,13 @@ async fn staff_exchange_an_order_and_change_its_buyer() {
         assert!(!path.starts_with(&order), "the redirect leads to the new order");
 
         let path = format!("{order}/buyer");
-        let [name, email, reason] = [("name", "Bo"), ("email", "bo@example.com"), ("reason", "Typo")];
+        let [name, email, kind, reason] =
+            [("name", "Bo"), ("email", "bo@example.com"), ("kind", "handover"), ("reason", "Gift")];
         let form = staff.get(&path).await;
-        let review = staff.submit(&form, &path, &[name, email, reason]).await;
+        let review = staff.submit(&form, &path, &[name, email, kind, reason]).await;
         expect_redirect(
             &staff
-                .submit(&review, &path, &[name, email, reason, ("seen", &field_value(&review, "seen"))])
+                .submit(&review, &path, &[name, email, kind, reason, ("seen", &field_value(&review, "seen"))])
                 .await,
         );
     }

@@ -50,5 +50,6 @@ import-line = Zeile
 import-invalid = Die Datei enthält Fehler. Es wurde nichts importiert.
 import-too-large = Die Datei ist zu groß. Teilen Sie sie in kleinere Dateien auf.
 import-unreadable = Die Datei wurde geändert oder ist nicht lesbar. Wählen Sie sie erneut aus.
+import-wrong-encoding = Die Datei ist nicht in UTF-8 kodiert. Wählen Sie eine andere Zeichenkodierung oder die automatische Erkennung.
 import-stale = Ihre Vorstellungen oder deren Verkäufe haben sich seit der Vorschau geändert. Prüfen Sie die Änderungen erneut.
 import-interrupted = Der Import wurde unterbrochen. Die neue Vorschau zeigt, was schon gespeichert ist und was noch fehlt.

@@ -121,6 +121,7 @@ subscriber-import-lead = Ihre Plätze werden bis zur Frist freigehalten. Jede Ze
 subscriber-import-limits = CSV oder Excel (.xlsx) mit einer Zeile pro Platz oder Abonnent, bis zu { $max } Zeilen und { $size } MB Text.
 subscriber-import-new = Neue Abonnenten
 subscriber-import-imported = Importierte Abonnenten
+subscriber-import-erased-hint = Diese Personen haben die Löschung ihrer Daten verlangt. Abonnenten werden ausgelassen, und ihre Plätze bleiben im Verkauf. Bitte diese Personen auch aus den eigenen Dateien löschen.
 subscriber-import-apply = Abonnenten importieren
 subscriber-import-interrupted = Der Import wurde unterbrochen. Importieren Sie dieselbe Datei erneut, um fortzufahren. Kein Abonnent wird doppelt angelegt.
 subscriber-import-as-valid = In diese Reihe importieren

@@ -39,7 +39,7 @@ org-timed-categories = Preiskategorien
 org-timed-categories-hint = Ohne Auswahl gilt sie für alle.
 org-reminder = Erinnerung, Stunden vorher
 org-reminder-hint = 24 ist der Tag davor, wie ohne Angabe; 72 sind drei Tage davor; bei 0 wird nur erinnert, wer es selbst einstellt.
-org-visitor-note-hint = Steht in der Bestätigung, auf dem Ticket und in der Erinnerung, zum Beispiel der richtige Eingang. Reiner Text, bis zu { $count } Zeichen. Der Hinweis ist öffentlich.
+org-visitor-note-hint = Steht in der Bestätigung, auf dem Ticket und in der Erinnerung, zum Beispiel der richtige Eingang. Reiner Text, bis zu { $count } Zeichen. Nur das eigene Team und Ticketinhaber sehen den Hinweis.
 
 letters-returns = Tickets, auf die Sie warten
 # $title: der Veranstaltung.

@@ -16,6 +16,7 @@ customer-email-accounts = Bookings made with an account keep the account’s e-m
 customer-email-send = Send link and show code
 customer-fault-no-mail = This site sends no e-mail, so a new e-mail address cannot be confirmed.
 customer-fault-bookings = Choose only the customer’s own bookings that were made without an account.
+customer-fault-account = No booking would get this e-mail address. Bookings made with an account keep the account’s e-mail address. Ask the customer to change it in their account.
 customer-pending = Waiting for confirmation
 customer-pending-until = Valid until
 customer-pending-words = Give this code to the customer in person, by phone or by letter. Never e-mail it to the new address. They enter it on the page that our e-mail links to.
@@ -25,7 +26,8 @@ customer-search-none = No other customer matches.
 customer-merge = Merge with another customer
 customer-merge-lead = Use this if { $name } is listed twice.
 customer-merge-with = Merge with { $name }
-customer-merge-words = All bookings then belong to one customer, who keeps any e-mail address that either has. Other values that you do not choose are deleted. Nothing is sent, and a merge cannot be undone.
+customer-merge-words = All bookings then belong to one customer, who keeps the e-mail addresses, phone numbers and notes of both. The name that you choose replaces the other on bookings, renewals, reservations and tickets. A postal address that you do not choose is deleted. Nothing is sent, and a merge cannot be undone.
+customer-merge-too-long = Together, the two notes are too long. Shorten one of them, and then merge the customers.
 customer-merge-confirm = Merge customers
 customer-move = Move to another customer
 customer-move-lead = Booking { $number } belongs to { $name }.
@@ -45,7 +47,7 @@ customer-upcoming = { $count ->
     [one] { $count } upcoming ticket
    *[other] { $count } upcoming tickets
 }
-customer-erase-words = This deletes the details above, and removes the customer’s name, e-mail address and answers from their bookings. Amounts stay in your books. Their guest entries on your waiting lists for ticket offers are deleted. Their account, other waiting list entries, support conversations, tickets that others transferred to them and other sellers’ records stay. You cannot undo this.
+customer-erase-words = This deletes the details above, and removes the customer’s name, e-mail address, answers and marketing consent from their bookings and received tickets. It also deletes their support conversations about your events and their entries on your waiting lists. Amounts stay in your books. You cannot undo this.
 customer-erase-tickets = { $count ->
     [one] { $count } upcoming ticket stays valid, but you can no longer find it by name or notify the customer.
    *[other] { $count } upcoming tickets stay valid, but you can no longer find them by name or notify the customer.
@@ -58,6 +60,17 @@ customer-erase-limited = This covers only your venues. To erase the customer eve
 customer-retained-contact = A booking with an open payment, refund or dispute keeps its name and e-mail address until that is settled.
 customer-retained-invoice = Issued invoices keep their recipient until their legal retention period ends.
 customer-retained-count = The tickets count toward the ticket limit under a pseudonym until the sale ends.
+customer-erase-counts = Everything that is erased
+customer-remaining = Data that stays
+customer-remaining-name = Records under the name { $name } stay, because they only share the e-mail address.
+customer-remaining-duplicate = Another customer, { $name }, has the same phone number or postal address. That customer’s data stays. If this is the same person, erase that customer too.
+customer-remaining-unnamed = { $count ->
+    [one] { $count } waiting list entry, ticket or conversation without a name stays, because several people share the e-mail address.
+   *[other] { $count } waiting list entries, tickets or conversations without a name stay, because several people share the e-mail address.
+}
+customer-remaining-payers = Bookings that another person has paid keep that person’s data.
+customer-remaining-account = An account and other sellers’ records are not yours to erase. The customer can erase them on this site.
+customer-remaining-copies = Backups keep a copy until they expire, and the payment provider keeps its own records. Opt-outs stay under a pseudonym, so that they still apply. Hashes of the name with the contact details stay indefinitely, so that your imports leave the customer out.
 customer-erase-confirm = Erase permanently
 customer-erased = Customer erased
 customer-erased-words = The customer’s data was erased. Any data that must be retained for now is erased automatically later.
@@ -74,8 +87,12 @@ confirm-email-wrong = { $count ->
 }
 confirm-email-done = Your e-mail address is confirmed
 confirm-email-done-words = E-mails about your bookings now go to this address. Your tickets and links stay valid.
+confirm-email-kept = The organizer now has this e-mail address. Bookings made with an account, and any that staff did not select, keep their previous one. If you have an account, change its e-mail address there. Your tickets and links stay valid.
 confirm-email-partial = Some of your bookings could not be updated, and still have the old e-mail address. Ask the box office to send you a new link. Your tickets stay valid.
 confirm-email-find = Get the links to my bookings
 email-confirm-customer-words = The staff of { $seller } entered this e-mail address for a customer. If that is you, open the link within a week and enter the code that they gave you.
 email-confirm-customer-action = Enter the code
 email-confirm-customer-foot = If you did not expect this e-mail, ignore it. Without the code, this e-mail address is not used.
+email-subscriber-canceled = Tickets of your season ticket were canceled for this date.
+email-subscriber-payer = Another person paid for your season ticket. Ask them about the tickets and any refund.
+email-subscriber-foot = You are receiving this e-mail because you are the subscriber.

@@ -50,5 +50,6 @@ import-line = Line
 import-invalid = The file has errors. Nothing was imported.
 import-too-large = The file is too large. Split it into smaller files.
 import-unreadable = The file has changed or cannot be read. Choose it again.
+import-wrong-encoding = The file is not UTF-8. Choose another character encoding, or automatic detection.
 import-stale = Your performances or their sales have changed since the preview. Review the changes again.
 import-interrupted = The import was interrupted. The new preview shows what is already saved and what remains.

@@ -121,6 +121,7 @@ subscriber-import-lead = Their seats are kept until the renewal deadline. Each r
 subscriber-import-limits = CSV or Excel (.xlsx) with one row per seat or subscriber, up to { $max } rows and { $size } MB of text.
 subscriber-import-new = New subscribers
 subscriber-import-imported = Imported subscribers
+subscriber-import-erased-hint = These people asked for the erasure of their data. Subscribers are left out, and their seats stay on sale. Delete these people from your own files too.
 subscriber-import-apply = Import the subscribers
 subscriber-import-interrupted = The import was interrupted. To continue, import the same file again. No subscriber is added twice.
 subscriber-import-as-valid = Import into this series

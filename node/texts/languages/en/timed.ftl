@@ -39,7 +39,7 @@ org-timed-categories = Price categories
 org-timed-categories-hint = Leave all unchecked to include every category.
 org-reminder = Reminder (hours before the start)
 org-reminder-hint = 24 (the default) is the day before; 72 is three days before; 0 reminds only people who ask for it.
-org-visitor-note-hint = Appears in the confirmation, on the ticket and in the reminder, for example which entrance to use. Plain text, up to { $count } characters. The note is public.
+org-visitor-note-hint = Appears in the confirmation, on the ticket and in the reminder, for example which entrance to use. Plain text, up to { $count } characters. Only your team and ticket holders see it.
 
 letters-returns = Tickets that you are waiting for
 # $title: of the event.

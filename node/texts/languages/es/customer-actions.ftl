@@ -16,6 +16,7 @@ customer-email-accounts = Las reservas hechas con una cuenta conservan la direcc
 customer-email-send = Enviar el enlace y mostrar el código
 customer-fault-no-mail = Este sitio no envía correos, por lo que no se puede confirmar una nueva dirección.
 customer-fault-bookings = Elija solo reservas propias del cliente hechas sin cuenta.
+customer-fault-account = Ninguna reserva recibiría esta dirección de correo. Las reservas hechas con una cuenta conservan la dirección de la cuenta. Pida al cliente que la cambie en su cuenta.
 customer-pending = Pendiente de confirmación
 customer-pending-until = Válido hasta
 customer-pending-words = Facilite este código al cliente en persona, por teléfono o por carta. Nunca lo envíe a la nueva dirección. El cliente lo introduce en la página a la que enlaza nuestro correo.
@@ -25,7 +26,8 @@ customer-search-none = Ningún otro cliente coincide.
 customer-merge = Fusionar con otro cliente
 customer-merge-lead = Úselo si { $name } figura dos veces.
 customer-merge-with = Fusionar con { $name }
-customer-merge-words = Todas las reservas pasan a ser de un solo cliente, que conserva las direcciones de correo que haya. Los demás valores que no elija se eliminan. No se envía nada, y la fusión no se puede deshacer.
+customer-merge-words = Todas las reservas pasan a ser de un solo cliente, que conserva las direcciones de correo, los teléfonos y las notas de ambos. El nombre que elija sustituye al otro en las compras, renovaciones, reservas y entradas. La dirección postal que no elija se elimina. No se envía nada, y la fusión no se puede deshacer.
+customer-merge-too-long = Las dos notas juntas son demasiado largas. Acorte una de ellas y fusione después los clientes.
 customer-merge-confirm = Fusionar los clientes
 customer-move = Asignar a otro cliente
 customer-move-lead = La reserva { $number } pertenece a { $name }.
@@ -45,7 +47,7 @@ customer-upcoming = { $count ->
     [one] { $count } entrada para una fecha futura
    *[other] { $count } entradas para fechas futuras
 }
-customer-erase-words = Se eliminan los datos anteriores y se quitan de las reservas el nombre, la dirección de correo y las respuestas del cliente. Los importes permanecen en su contabilidad. Se eliminan sus inscripciones como invitado en las listas de espera con oferta de entradas que usted gestiona. Se conservan la cuenta del cliente, sus demás inscripciones en listas de espera, sus consultas de soporte, las entradas que otros le transfirieron y los datos de otros vendedores. No se puede deshacer.
+customer-erase-words = Se eliminan los datos anteriores y se quitan de las reservas y de las entradas recibidas el nombre, la dirección de correo, las respuestas y el consentimiento de marketing del cliente. También se eliminan sus consultas de soporte sobre los eventos que usted organiza y sus inscripciones en las listas de espera de estos. Los importes permanecen en su contabilidad. No se puede deshacer.
 customer-erase-tickets = { $count ->
     [one] { $count } entrada futura sigue siendo válida, pero ya no podrá buscarla por nombre ni avisar al cliente.
    *[other] { $count } entradas futuras siguen siendo válidas, pero ya no podrá buscarlas por nombre ni avisar al cliente.
@@ -58,6 +60,17 @@ customer-erase-limited = Esto solo abarca sus recintos. Para borrar al cliente e
 customer-retained-contact = Una reserva con un pago, reembolso o disputa pendiente conserva el nombre y la dirección de correo hasta que se resuelva.
 customer-retained-invoice = Las facturas emitidas conservan su destinatario hasta que finalice el plazo legal de conservación.
 customer-retained-count = Las entradas cuentan para el límite de entradas bajo un seudónimo hasta que termine la venta.
+customer-erase-counts = Todo lo que se borra
+customer-remaining = Datos que se conservan
+customer-remaining-name = Los registros a nombre de { $name } se conservan, porque solo comparten la dirección de correo.
+customer-remaining-duplicate = Otro cliente, { $name }, tiene el mismo teléfono o la misma dirección postal. Sus datos se conservan. Si se trata de la misma persona, borre también ese cliente.
+customer-remaining-unnamed = { $count ->
+    [one] Se conserva { $count } registro sin nombre (lista de espera, entrada o consulta), porque varias personas comparten la dirección de correo.
+   *[other] Se conservan { $count } registros sin nombre (lista de espera, entrada o consulta), porque varias personas comparten la dirección de correo.
+}
+customer-remaining-payers = Las reservas pagadas por otra persona conservan los datos de esa persona.
+customer-remaining-account = Usted no puede borrar una cuenta ni los datos de otros vendedores. El cliente puede hacerlo en este sitio.
+customer-remaining-copies = Las copias de seguridad guardan una copia hasta que caducan, y el proveedor de pagos conserva sus propios registros. Las bajas se conservan con un seudónimo para que sigan vigentes. Se conservan indefinidamente hashes del nombre con los datos de contacto, para que sus importaciones omitan a esta persona.
 customer-erase-confirm = Borrar definitivamente
 customer-erased = Cliente borrado
 customer-erased-words = Los datos del cliente se han borrado. Los que deban conservarse por ahora se borrarán automáticamente más adelante.
@@ -74,8 +87,12 @@ confirm-email-wrong = { $count ->
 }
 confirm-email-done = Su dirección de correo está confirmada
 confirm-email-done-words = Los correos sobre sus reservas se envían ahora a esta dirección. Sus entradas y enlaces siguen siendo válidos.
+confirm-email-kept = El organizador ya tiene esta dirección de correo. Las reservas hechas con una cuenta y las que el personal no ha seleccionado conservan la anterior. Si tiene una cuenta, cambie allí la dirección. Sus entradas y enlaces siguen siendo válidos.
 confirm-email-partial = Algunas de sus reservas no se han podido actualizar y conservan la dirección de correo anterior. Pida un nuevo enlace a la taquilla. Sus entradas siguen siendo válidas.
 confirm-email-find = Recibir los enlaces a mis reservas
 email-confirm-customer-words = El personal de { $seller } ha registrado esta dirección para un cliente. Si es usted, abra el enlace en el plazo de una semana e introduzca el código que le han facilitado.
 email-confirm-customer-action = Introducir el código
 email-confirm-customer-foot = Si no esperaba este correo, ignórelo. Sin el código, esta dirección no se utiliza.
+email-subscriber-canceled = Se han cancelado entradas de su abono para esta fecha.
+email-subscriber-payer = Otra persona pagó su abono. Pregúntele por las entradas y por un posible reembolso.
+email-subscriber-foot = Recibe este correo porque es titular del abono.

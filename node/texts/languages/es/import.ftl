@@ -50,5 +50,6 @@ import-line = Línea
 import-invalid = El archivo contiene errores. No se ha importado nada.
 import-too-large = El archivo es demasiado grande. Divídalo en archivos más pequeños.
 import-unreadable = El archivo ha cambiado o no se puede leer. Vuelva a elegirlo.
+import-wrong-encoding = El archivo no está en UTF-8. Elija otra codificación de caracteres o la detección automática.
 import-stale = Sus funciones o sus ventas han cambiado desde la vista previa. Revise los cambios de nuevo.
 import-interrupted = La importación se ha interrumpido. La nueva vista previa muestra lo que ya está guardado y lo que falta.

@@ -121,6 +121,7 @@ subscriber-import-lead = Sus butacas se guardan hasta el plazo de renovación. C
 subscriber-import-limits = CSV o Excel (.xlsx) con una fila por butaca o abonado, hasta { $max } filas y { $size } MB de texto.
 subscriber-import-new = Abonados nuevos
 subscriber-import-imported = Abonados importados
+subscriber-import-erased-hint = Estas personas pidieron que se borraran sus datos. Los abonados se omiten y sus asientos siguen a la venta. Hay que borrar a estas personas también de los archivos propios.
 subscriber-import-apply = Importar los abonados
 subscriber-import-interrupted = La importación se interrumpió. Para continuar, importe de nuevo el mismo archivo. Ningún abonado se añade dos veces.
 subscriber-import-as-valid = Importar en esta serie

@@ -39,7 +39,7 @@ org-timed-categories = Categorías de precio
 org-timed-categories-hint = No marque ninguna para incluirlas todas.
 org-reminder = Recordatorio, horas antes
 org-reminder-hint = 24 es el día anterior, igual que si lo deja vacío; 72 son tres días antes; con 0 solo se avisa a quien lo pida.
-org-visitor-note-hint = Aparece en la confirmación, en la entrada y en el recordatorio; por ejemplo, qué acceso usar. Texto sin formato, hasta { $count } caracteres. La nota es pública.
+org-visitor-note-hint = Aparece en la confirmación, en la entrada y en el recordatorio; por ejemplo, qué acceso usar. Texto sin formato, hasta { $count } caracteres. Solo la ven el equipo y quienes tienen entrada.
 
 letters-returns = Entradas que está esperando
 # $title: del evento.

@@ -62,6 +62,10 @@ impl EventListBody {
         let events = list.events.iter().map(ToString::to_string).collect();
         Self { shared_path: shared_path(account, &list), name: list.name, events }
     }
+
+    pub(crate) fn without_link(self) -> Self {
+        Self { shared_path: None, ..self }
+    }
 }
 
 /// An account.

@@ -43,6 +43,7 @@ use crate::messaging::labels::labeled_below;
 use crate::orders::purchase_details::PurchaseDetails;
 use crate::orders::receipt::{EmailArtwork, EmailReceipt};
 use crate::packages::renewal_emails::compose_renewal;
+use crate::privacy::guest::compose_link_email;
 use crate::tickets::embedded_tickets::EmbeddedTicket;
 use crate::transfers::emails::tickets_transferred_to;
 
@@ -233,6 +234,10 @@ impl MessageComposer {
             DirectSubject::RenewalInvitation(package, id) | DirectSubject::RenewalReminder(package, id) => {
                 Box::pin(compose_renewal(&self.0, texts, draft, *package, *id)).await?
             }
+            DirectSubject::SubscriberNotice(order, notice, queued_ms) => {
+                Box::pin(self.compose_subscriber_notice(texts, &draft.to, *order, *notice, *queued_ms))
+                    .await?
+            }
             DirectSubject::LostPaymentRefunded(order, performance, paid) => {
                 Some(self.compose_lost_payment(texts, *order, *performance, *paid))
             }
@@ -241,6 +246,9 @@ impl MessageComposer {
                 compose_email_confirmation(&self.0, texts, *id, &draft.to).await?
             }
             DirectSubject::PasswordChanged(_account) => Some(self.compose_password_notice(texts)),
+            DirectSubject::PersonalDataLink(until_ms) => {
+                compose_link_email(&self.0, texts, &draft.to, *until_ms)
+            }
             DirectSubject::HostName(id, host, notice) => {
                 Some(self.compose_host_notice(texts, *id, host, *notice))
             }

@@ -184,6 +184,13 @@ pub struct BankTransferBody {
     amount_received: MoneyBody,
 }
 
+impl OrderBody {
+    /// Removes the link with which anybody could complete a pending payment.
+    pub(crate) fn remove_payment_url(&mut self) {
+        self.payment.url = None;
+    }
+}
+
 impl BankTransferBody {
     /// Returns the payment instructions, or `None` if no bank transfer is due.
     pub fn for_order(selling: &SalesService, order: &Order) -> Option<Self> {
@@ -241,6 +248,9 @@ pub struct TicketBody {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[serde(rename = "series_barcode")]
     subscription_barcode: Option<String>,
+    /// The event's note for visitors. Omitted if there is none, or if `code` is null.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    visitor_note: Option<String>,
     /// The name that was entered for this ticket. Omitted if there is none; the ticket then shows its holder's name.
     #[serde(skip_serializing_if = "Option::is_none")]
     attendee: Option<String>,
@@ -517,6 +527,7 @@ impl<'a> OrderRenderer<'a> {
             price_category: self.map.category(place.category).to_owned(),
             concession: derived.concession.to_owned(),
             price: MoneyBody::new(place.price, order.currency),
+            visitor_note: code.as_ref().and_then(|_code| self.app.selling.visitor_note(order.event)),
             code,
             subscription_barcode,
             attendee: attendees

@@ -5,4 +5,5 @@ pub mod pass_wording;
 pub mod renewal_body;
 pub(crate) mod renewal_emails;
 pub mod seat_moves;
+mod subscriber_notices;
 pub(crate) mod subscription_codes;

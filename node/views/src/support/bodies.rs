@@ -138,7 +138,8 @@ pub struct ExportedConversation(ConversationBody);
 
 impl ExportedConversation {
     /// Describes a conversation with its messages, as its requester sees them.
-    pub fn new(conversation: Conversation, lines: Vec<SupportMessage>) -> Self {
-        Self(ConversationBody::with_messages(&ConversationThread { conversation, lines }, false))
+    pub(crate) fn new(thread: &ConversationThread) -> Self {
+        let requester = ConversationBody::new(&thread.conversation, true).requester;
+        Self(ConversationBody { requester, ..ConversationBody::with_messages(thread, false) })
     }
 }

@@ -109,10 +109,11 @@ impl PassComposer for WalletPasses {
         if !performance.formats.is_empty() {
             notes.push(field("org-formats", &presentation_formats_text(texts, performance)));
         }
+        let mut attendee = None;
         if code.is_some() {
             let attendees = records.attendees(&self.0.selling, order)?;
-            let attendee = id.ticket.index().and_then(|index| attendees.get(index.into()));
-            notes.splice(0..0, attendee.map(|name| field("printed-name", name)));
+            let name = id.ticket.index().and_then(|index| attendees.get(index.into()));
+            attendee = name.map(|name| field("printed-name", name));
             let start = texts.format_time(performance.schedule.starts_at_ms, &showing.zone, 0);
             let day = format_program_day(texts, performance.schedule.starts_at_ms, &showing.zone, 0);
             notes.extend(late_show_label(texts, &day, &start).map(|night| field("wallet-start", &night)));
@@ -136,6 +137,7 @@ impl PassComposer for WalletPasses {
             section,
             row,
             seat,
+            attendee,
             notes,
             start_label: texts.t("wallet-start").into_owned(),
             venue_label: texts.t("wallet-venue").into_owned(),

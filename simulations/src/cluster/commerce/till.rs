@@ -164,6 +164,7 @@ impl Shopper {
             secret,
             seller: String::new(),
             options: None,
+            has_marketing_consent: false,
         };
         Box::new(TillTransaction { sale: Some(sale), back: None, tender, expected: None })
     }

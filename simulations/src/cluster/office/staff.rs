@@ -116,6 +116,7 @@ impl Staff {
             secret: Secret(self.visitor.dice.next_u128()),
             seller: String::new(),
             options: None,
+            has_marketing_consent: false,
         }
     }
 

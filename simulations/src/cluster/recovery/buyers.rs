@@ -56,6 +56,7 @@ impl Shopper {
                 secret: Secret(self.client.dice.next_u128()),
                 seller: String::new(),
                 options: None,
+                has_marketing_consent: false,
             };
             let tender = Tender::Cash { given: None };
             let till_transaction = TillTransaction { sale: Some(sale), back: None, tender, expected: None };

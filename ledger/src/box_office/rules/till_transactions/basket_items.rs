@@ -115,6 +115,7 @@ impl LedgerEntry<'_> {
             secret: request.secret,
             seller: String::new(),
             options,
+            has_marketing_consent: false,
         };
         // A split divides the whole basket, not each order.
         let tender =

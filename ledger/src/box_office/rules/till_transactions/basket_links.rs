@@ -94,6 +94,7 @@ impl LedgerEntry<'_> {
             clerk: request.clerk.clone(),
             expires_at_ms,
             holds: holds.iter().map(|(id, _hold)| *id).collect(),
+            consent_at_ms: sale.has_marketing_consent.then_some(now_ms),
         };
         self.save_payment_link(holds, &link, request.secret)?;
         Ok(OfficeOutcome::Reserved(first).into())

@@ -152,6 +152,7 @@ impl LedgerEntry<'_> {
                 sold_by: Some(at.clerk(index)),
                 pricing: Some(Box::new(draft.pricing)),
                 payments: Vec::new(),
+                has_marketing_consent: sale.has_marketing_consent,
             };
             orders.push(self.seat_counter_order(draft.performance, made, draft.source)?);
         }

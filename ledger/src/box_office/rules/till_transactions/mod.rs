@@ -264,9 +264,11 @@ impl LedgerEntry<'_> {
     ) -> Result<Order, FatalError> {
         let order = made.order;
         let is_hold_counted = matches!(source, SeatSource::Reserved(..)) && !self.separates_counter_sales();
+        let mut link = None;
         let (from, hold) = match source {
             SeatSource::Free | SeatSource::Allotted(_) => (FREE_SEAT, HoldId(order.0)),
             SeatSource::Reserved(id, hold, name) => {
+                link = self.load_payment_link(id, &hold)?;
                 self.inherit_hold_contact(performance, id, order)?;
                 self.end_canceled_link_holds(id, &hold)?;
                 self.remove_hold(id, &hold)?;
@@ -276,7 +278,9 @@ impl LedgerEntry<'_> {
         };
         let inventory = self.inventory_mut(performance)?;
         inventory.transition_seats(without_prices(&made.places), from, booked_by(order))?;
-        let order = Order { hold, ..made.to_order(performance, &inventory.offer.terms) };
+        let mut order = Order { hold, ..made.to_order(performance, &inventory.offer.terms) };
+        let by_phone = link.and_then(|link| link.consent_of(&order.buyer));
+        order.choice.marketing = order.choice.marketing.or(by_phone);
         if !is_hold_counted {
             self.count_order_hold(&order)?;
         }
@@ -310,6 +314,7 @@ impl LedgerEntry<'_> {
             sold_by: self.stored_actor(sold_by),
             pricing: priced.pricing,
             payments: Vec::new(),
+            has_marketing_consent: sale.has_marketing_consent,
         }
     }
 

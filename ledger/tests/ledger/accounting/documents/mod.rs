@@ -214,7 +214,7 @@ fn a_new_buyer_does_not_inherit_the_billing_address() {
     let staff = Some(AccountId(9));
     for (name, by, is_kept) in [("ann", staff, true), ("anne", None, true), ("eve", staff, false)] {
         let buyer = fixture::guest_buyer(name);
-        let change = BuyerChange { order, buyer, secret: Secret(7), reason: String::new(), by };
+        let change = BuyerChange { order, buyer, secret: Secret(7), reason: String::new(), by, kind: None };
         ledger.apply_command(Command::ChangeBuyer(change)).unwrap();
         let stored = ledger.read(|reader| reader.order(order)).unwrap().unwrap();
         assert_eq!(stored.details.is_some(), is_kept, "{name}");
@@ -332,7 +332,7 @@ fn an_erased_buyers_invoice_is_redacted_even_if_the_order_has_a_new_buyer() {
     ledger.apply_command(erase(ErasureScope::Buyer { changes: 0 }, 0)).unwrap();
     let buyer = fixture::guest_buyer("bob");
     let secret = fixture::secret_for("bob");
-    let change = BuyerChange { order, buyer, secret, reason: String::new(), by: None };
+    let change = BuyerChange { order, buyer, secret, reason: String::new(), by: None, kind: None };
     ledger.apply_command(Command::ChangeBuyer(change)).unwrap();
     issue(&mut ledger, 2, order, "Bob's Bakery").unwrap();
     let deferred =

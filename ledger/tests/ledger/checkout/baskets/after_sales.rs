@@ -149,6 +149,7 @@ fn correcting_or_erasing_the_buyer_covers_every_order() {
         secret: Secret(7),
         reason: String::new(),
         by: None,
+        kind: None,
     };
     shop.apply(Command::CorrectBuyer(change)).unwrap();
     assert_eq!(shop.each(&placed, |order| (order.secret, order.tickets[0].serial)), [(Secret(7), 1); 3]);

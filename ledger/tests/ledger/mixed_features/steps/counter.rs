@@ -574,6 +574,7 @@ pub(super) fn sale(seats: &[SeatIndex]) -> Sale {
         secret: secret_for("till"),
         seller: String::new(),
         options: None,
+        has_marketing_consent: false,
     }
 }
 

@@ -283,6 +283,7 @@ impl Model {
             secret: Secret(8),
             seller: String::new(),
             options: None,
+            has_marketing_consent: false,
         };
         let old = invoice.orders[0];
         let till_transaction =

@@ -10,7 +10,12 @@ pub(super) fn build_pass_json(pass: &Pass) -> Value {
     let place: Value =
         place.into_iter().filter_map(|(key, part)| Some(field_json(key, part.as_ref()?))).collect();
     let address = json!({"key": "address", "label": occasion.venue, "value": occasion.address});
-    let notes = pass.notes.iter().enumerate().map(|(nth, note)| field_json(&format!("note-{nth}"), note));
+    let notes = pass
+        .attendee
+        .iter()
+        .chain(&pass.notes)
+        .enumerate()
+        .map(|(nth, note)| field_json(&format!("note-{nth}"), note));
     let mut status = field_json("status", &pass.status);
     status["changeMessage"] = "%@".into();
     let start = json!({

@@ -15,7 +15,7 @@ use marquee_ledger::store::record::encode;
 use marquee_ledger::{OfficeId, Order, PerformanceId};
 use marquee_replication::{GroupId, NodeId};
 use marquee_state::catalog::{self, Action};
-use marquee_state::directory::{self, ConfinedOffice, DirectoryView, Placement};
+use marquee_state::directory::{self, ConfinedOffice, DirectoryView, ErasedPersonRecord, Placement};
 use marquee_state::machine::Command;
 use marquee_state::messages::quotas::QuotaKind;
 use marquee_state::messages::{self, MessageDraft, MessageId, MessageSubject};
@@ -214,6 +214,10 @@ impl ConfinedSender<'_> {
             // retries.
             Of::FinishMove { venue, epoch, .. } | Of::AbortMove { venue, epoch } => {
                 self.placement(*venue).is_some_and(|at| *epoch <= at.epoch || self.may_hand_over(at, *epoch))
+            }
+            // A guest can erase a booking at a box office. Without the seller's key, a hash matches nobody.
+            Of::PutRecord { name, expected_version: 0, value } => {
+                value.is_empty() && ErasedPersonRecord::from_name(name).is_some()
             }
             Of::Reconcile { venue, .. } => self
                 .placement(*venue)

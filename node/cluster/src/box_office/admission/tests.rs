@@ -62,6 +62,21 @@ fn send(command: impl RegisteredCommand) -> RpcRequest {
 }
 
 #[test]
+fn a_confined_box_office_may_add_no_record_but_an_erased_person() {
+    let person = ErasedPersonRecord { seller: marquee_ledger::OrganizationId(1), hash: 2, day: 3 }.name();
+    for (name, expected_version, value, is_admitted) in [
+        (person.clone(), 0, "", true),
+        (person.clone(), 1, "", false),
+        (person.clone(), 0, "text", false),
+        (format!("{person}/more"), 0, "", false),
+        (directory::SETTINGS_RECORD.to_owned(), 0, "", false),
+    ] {
+        let request = send(directory::Command::PutRecord { name, expected_version, value: value.into() });
+        assert_eq!(admit_request(&permissive_view(), OFFICE, SERVER, request).is_some(), is_admitted);
+    }
+}
+
+#[test]
 fn a_confined_box_office_may_send_only_the_listed_commands() {
     let ledger = check::<marquee_ledger::Command>(
         "SettlePayment SettleRefund NoteAtGateway NoteCall AwaitTurn CountViews Office Transfer AdoptPurchase Merge ReportOpenCards",
@@ -71,7 +86,7 @@ fn a_confined_box_office_may_send_only_the_listed_commands() {
         ["SettlePayment", "AdoptPurchase", "Merge"].iter().all(|name| ledger.contains(*name)),
         "{ledger:?}"
     );
-    check::<directory::Command>("Describe PlaceVenue FinishMove AbortMove Reconcile", send);
+    check::<directory::Command>("Describe PlaceVenue FinishMove AbortMove Reconcile PutRecord", send);
     check::<messages::Command>(
         "Write Notify ForgetRecipient Count Uncount Wish Unwish ForgetWaitingGuest Queue",
         send,

@@ -27,6 +27,11 @@ const MESSAGE_PATTERNS: &[(&str, &str, &[&str])] = &[
     ("the order has no buyer, or its buyer asked for erasure", "answers-fault-no-buyer", &[]),
     ("must be an e-mail address, such as name@example.com", "wrong-email", &[]),
     ("cannot be confirmed, because this site sends no e-mail", "customer-fault-no-mail", &[]),
+    (
+        "would reach no booking, because an account's bookings follow only the account",
+        "customer-fault-account",
+        &[],
+    ),
     ("must be the customer's own bookings without an account", "customer-fault-bookings", &[]),
     ("must be an ISO 3166 code of two capital letters, such as US", "org-fault-country", &[]),
     ("must be a country code that the gateway supports, such as US", "payouts-country-fault", &[]),

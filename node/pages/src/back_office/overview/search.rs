@@ -118,7 +118,7 @@ pub(crate) async fn show_results(
     if !words.is_empty() {
         groups.push(event_hits(&organizer, &query));
 
-        let mut scan = organizer.app.selling.scan_customers(&organizer.grant, &words, None);
+        let mut scan = organizer.app.selling.scan_customers(&organizer.grant, &words, None).of_people();
         let found = Box::pin(scan.page(None, HITS_PER_KIND)).await;
         let hits = found.customers.iter().map(|customer| list::search_hit(&organizer, customer)).collect();
         groups.push(HitGroup {

@@ -1,4 +1,4 @@
-//! `/organizer/orders/{id}/buyer`: corrects the buyer's name or e-mail address, after a review step.
+//! `/organizer/orders/{id}/buyer`: corrects the buyer or hands the order over to another person, after a review step.
 //!
 //! Every step is a `POST`, to keep personal data out of URLs.
 
@@ -6,17 +6,19 @@ use askama::Template;
 use axum::http::StatusCode;
 use axum::response::Response;
 use marquee_http::extract::Id;
+use marquee_ledger::command::BuyerChange;
 use marquee_ledger::gift_cards::CardStatus;
+use marquee_ledger::orders::buyer_change::BuyerChangeKind;
 use marquee_ledger::orders::eligibility::{Action, Party};
 use marquee_ledger::orders::order::{Buyer, OrderStatus};
 use marquee_ledger::packages::RenewalStatus;
 use marquee_ledger::{Order, OrderId};
 use marquee_services::catalog::derive_idempotency_key;
-use marquee_services::orders::after_sales;
-use marquee_services::orders::after_sales::BuyerEdit;
+use marquee_services::orders::buyer_change::{BuyerData, BuyerEdit, change_buyer, lost_data};
 use marquee_services::orders::lifecycle::OrderWithReceipt;
 use marquee_services::problem::Problem;
 use marquee_services::sales::PerformanceDetails;
+use marquee_views::orders::donations::donation_line;
 use marquee_views::orders::purchase_details::PurchaseDetails;
 
 use crate::back_office::access::OrganizerContext;
@@ -38,6 +40,8 @@ struct ChangeBuyerPage {
     /// The form for tickets that someone else will use, if the order has any.
     transfer_href: Option<String>,
     has_account: bool,
+    /// `correction`, `handover`, or empty if staff have not chosen.
+    kind: String,
     leaves: bool,
     name: String,
     email: String,
@@ -51,10 +55,15 @@ struct ChangeBuyerPage {
 struct BuyerChangeReview {
     before: String,
     after: String,
+    is_handover: bool,
+    leaves_account: bool,
+    /// The data that the `affected` orders lose.
+    lost: Vec<String>,
+    keeps_donor: bool,
     /// The dates, cards and renewals that the change covers.
     affected: Vec<String>,
-    /// The id and label of each exchanged date that can be corrected too.
-    exchanged: Vec<(String, String)>,
+    /// The id, label and lost data of each exchanged or added date that can be changed too.
+    exchanged: Vec<(String, String, Vec<String>)>,
     /// The valid dates of the purchase that keep their buyer.
     unaffected: Vec<String>,
     /// Log index of the order's last change, used to detect changes made after the review.
@@ -78,7 +87,7 @@ pub(crate) async fn show_buyer_form(
     organizer.render(&build_page(&organizer, &stored, &details, &form, None))
 }
 
-/// Shows the review step, or applies the change once it is confirmed.
+/// Shows the review step, returns from it to the form, or applies the change once it is confirmed.
 pub(crate) async fn submit_buyer_change(
     organizer: OrganizerContext,
     Id(id): Id<OrderId>,
@@ -89,27 +98,39 @@ pub(crate) async fn submit_buyer_change(
         return Ok(redirect_to(&organizer.order_path(id)));
     }
     let mut form = FormState::from_submission(&posted);
-    let edit = BuyerEdit {
+    if form.fields.contains("edit") {
+        return organizer.render(&build_page(&organizer, &stored, &details, &form, None));
+    }
+    let mut edit = BuyerEdit {
         name: Some(form.fields.get("name")),
         email: Some(form.fields.get("email")),
+        is_handover: form.fields.get_non_empty("kind").map(|kind| kind == "handover"),
         leaves_account: form.fields.contains("leaves"),
         reason: form.fields.get("reason"),
     };
-    let read = edit.validate(&stored.order);
-    let Some((buyer, _reason)) = form.record_result(read, first_pointer_segment)? else {
+    let context = organizer.context();
+    let secret = posted.derive_token();
+    let change = form.record_result(edit.validate(&context, &stored.order, secret), first_pointer_segment)?;
+    if let Some(change) = &change
+        && edit.is_handover.is_none()
+        && edit.suggests_handover(&stored.order.buyer, &change.buyer)
+    {
+        form.errors.add("kind", organizer.localizer.t("org-buyer-kind-missing"));
+    }
+    let Some(change) = change.filter(|_change| form.errors.is_empty()) else {
         return organizer.show_rejected_form(&form, &build_page(&organizer, &stored, &details, &form, None));
     };
     // If the order changed after the review, show the review again.
     let seen = form.fields.get("seen");
     if seen.parse() != Ok(stored.order.changed_at_index) {
-        let review = build_review(&organizer, &stored.order, &buyer)?;
+        let review = build_review(&organizer, &stored.order, &change)?;
         let page = build_page(&organizer, &stored, &details, &form, Some(review));
         let status = if seen.is_empty() { StatusCode::OK } else { StatusCode::CONFLICT };
         return organizer.render_with_status(status, &page);
     }
-    let context = organizer.context();
+    // An exchanged date may have another name, but must get the kind of change that was reviewed.
+    edit.is_handover = edit.is_handover.or_else(|| change.kind.map(|kind| kind == BuyerChangeKind::Handover));
     let key = posted.idempotency_key();
-    let secret = posted.derive_token();
     // The oldest order goes last: its e-mail then has all dates, and its key marks the whole form as done.
     let ticked = form.fields.get_all("also");
     let mut changes = Vec::new();
@@ -121,7 +142,7 @@ pub(crate) async fn submit_buyer_change(
     changes.push((id, key));
     let mut done = Ok(());
     for (order, key) in changes {
-        done = after_sales::change_buyer(&context, key, secret, order, &edit).await;
+        done = change_buyer(&context, key, secret, order, &edit).await;
         if done.is_err() {
             break;
         }
@@ -170,7 +191,7 @@ fn build_page(
     let back = organizer.order_path(order.id);
     let mut trail = organizer.order_breadcrumbs(details, &when);
     trail.push(Breadcrumb::new(back.clone(), localizer.t("org-order")));
-    let names = ["name", "email", "reason"];
+    let names = ["name", "email", "kind", "reason"];
     let faults = names.into_iter().filter_map(|name| Some((name, form.errors.message_for(name, localizer)?)));
     let is_transferable = |index| order.permits(Action::Transfer, Party::Buyer, index, false).is_ok();
     let has_transfers = (0..order.tickets.len()).any(is_transferable);
@@ -182,6 +203,7 @@ fn build_page(
         back,
         problem: form.problem_view(),
         has_account: order.buyer.account.is_some(),
+        kind: fields.get("kind"),
         leaves: fields.contains("leaves"),
         name: fields.get("name"),
         email: fields.get("email"),
@@ -195,7 +217,7 @@ fn build_page(
 fn build_review(
     organizer: &OrganizerContext,
     order: &Order,
-    buyer: &Buyer,
+    change: &BuyerChange,
 ) -> Result<BuyerChangeReview, Problem> {
     let app = &organizer.app;
     let localizer = &organizer.localizer;
@@ -206,9 +228,14 @@ fn build_review(
     let mut exchanged = Vec::new();
     let mut unaffected = Vec::new();
     let mut renewals = Vec::new();
+    let mut lost = Vec::new();
     for item in &purchase.items {
         if later.contains(&item.order.id) {
-            exchanged.push((item.order.id.to_string(), item.label()));
+            exchanged.push((
+                item.order.id.to_string(),
+                item.label(),
+                describe_losses(organizer, item.order.id, change)?,
+            ));
             continue;
         }
         if !order.changes_buyer_of(&item.order) {
@@ -217,7 +244,12 @@ fn build_review(
         }
         let quantity = item.quantity_text(localizer.texts());
         affected.push(format!("{} · {quantity} · {}", item.label(), item.state_text(localizer.texts())));
-        affected.extend(describe_cards(organizer, &item.order, buyer)?);
+        affected.extend(describe_cards(organizer, &item.order, change)?);
+        for line in describe_losses(organizer, item.order.id, change)? {
+            if !lost.contains(&line) {
+                lost.push(line);
+            }
+        }
         if item.kind.is_in_package() && item.order.replacement().is_none() {
             for (series, renewal) in app.selling.next_renewals(item.order.id)? {
                 let line = localizer.with("org-buyer-renewal", "name", &series.definition.name);
@@ -229,11 +261,18 @@ fn build_review(
     }
     affected.extend(renewals);
     for (added, date) in added_date_bookings(&organizer.page_context, order)? {
-        exchanged.extend(later.contains(&added.id).then(|| (added.id.to_string(), date)));
+        if later.contains(&added.id) {
+            exchanged.push((added.id.to_string(), date, describe_losses(organizer, added.id, change)?));
+        }
     }
+    let has_donation = purchase.items.iter().any(|item| donation_line(&item.order).is_some());
     Ok(BuyerChangeReview {
         before: format_buyer(&order.buyer),
-        after: format_buyer(buyer),
+        after: format_buyer(&change.buyer),
+        is_handover: change.effects(&order.buyer).deletes_names,
+        leaves_account: change.buyer.account.is_none(),
+        lost,
+        keeps_donor: has_donation && change.kind == Some(BuyerChangeKind::Handover),
         affected,
         exchanged,
         unaffected,
@@ -241,11 +280,30 @@ fn build_review(
     })
 }
 
+fn describe_losses(
+    organizer: &OrganizerContext,
+    order: OrderId,
+    change: &BuyerChange,
+) -> Result<Vec<String>, Problem> {
+    let localizer = &organizer.localizer;
+    let describe = |data| match data {
+        BuyerData::Answer(label) => localizer.with("org-buyer-loses-answer", "question", &label),
+        BuyerData::BillingAddress => localizer.t("org-buyer-loses-billing-address"),
+        BuyerData::Invoices => localizer.t("org-buyer-loses-invoices"),
+        BuyerData::Attendees => localizer.t("org-buyer-loses-attendees"),
+        BuyerData::Phone => localizer.t("org-buyer-loses-phone"),
+        BuyerData::PostalAddress => localizer.t("org-buyer-loses-postal-address"),
+        BuyerData::Note => localizer.t("org-buyer-loses-note"),
+        BuyerData::Consent => localizer.t("org-buyer-loses-consent"),
+    };
+    Ok(lost_data(&organizer.context(), order, change)?.into_iter().map(describe).collect())
+}
+
 /// States what happens to the code of each card that the order sold or issued as credit.
 fn describe_cards(
     organizer: &OrganizerContext,
     order: &Order,
-    buyer: &Buyer,
+    change: &BuyerChange,
 ) -> Result<Vec<String>, Problem> {
     let selling = &organizer.app.selling;
     let localizer = &organizer.localizer;
@@ -255,7 +313,7 @@ fn describe_cards(
         if card.order != Some(order.id) || state.status == CardStatus::Canceled {
             continue;
         }
-        let key = if order.buyer.email.eq_ignore_ascii_case(&buyer.email) {
+        let key = if !change.effects(&order.buyer).replaces_card_codes {
             "org-buyer-card-unchanged"
         } else if card.is_replaced || selling.gift_card_stays_with_holder(order, card)? {
             "org-buyer-card-hidden"

@@ -83,7 +83,7 @@ impl DecisionReport {
             };
         for (group, erasure) in erasures {
             let at_ms = real_time(*group, erasure.at_ms());
-            let (action, target) = erasure.describe();
+            let Some((action, target)) = erasure.describe() else { continue };
             let description = format!("{action} {target}").trim_end().to_owned();
             add(stable_id(erasure), at_ms, audited_actors(at_ms, &target), Status::InForce, description);
         }

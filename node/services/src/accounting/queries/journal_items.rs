@@ -31,9 +31,9 @@ pub struct DonationEntry {
     pub at_ms: u64,
     /// The order that has the donation.
     pub order: OrderId,
-    /// The buyer's current name. May be empty.
+    /// The name of the buyer, or of the former buyer if the order was handed over. May be empty.
     pub donor: String,
-    /// The buyer's current e-mail address. May be empty.
+    /// That person's e-mail address. May be empty.
     pub donor_email: String,
     /// The name of the appeal at the time of the order.
     pub cause: String,
@@ -79,13 +79,14 @@ impl ReadQuery for DonationsQuery {
             let order = ledger.order(reference.id)?;
             let mut lines = order.iter().flat_map(|order| order.lines());
             let cause = lines.find(|line| line.kind == LineKind::Donation).map(|line| line.name.clone());
-            let buyer = order.map(|order| order.buyer).unwrap_or_default();
+            let former_buyer = ledger.donor(reference.id)?.map(|donor| donor.person);
+            let donor = former_buyer.or_else(|| order.map(|order| order.buyer)).unwrap_or_default();
             entries.push(DonationEntry {
                 number,
                 at_ms: row.at_ms(),
                 order: reference.id,
-                donor: buyer.name,
-                donor_email: buyer.email,
+                donor: donor.name,
+                donor_email: donor.email,
                 cause: cause.unwrap_or_default(),
                 transaction: row.transaction().map(|transaction| transaction.cause),
                 currency: row.currency(),

@@ -22,6 +22,7 @@ use marquee_state::accounts::EmailAddress;
 use marquee_state::keys::random_bytes;
 use marquee_state::messages::{self, DirectEmail, DirectSubject};
 use marquee_state::partition::Partition;
+use marquee_state::sales_index::views::customers::is_purchase;
 
 use super::{require_complete, submit};
 use crate::context::quotas::Quotas;
@@ -29,6 +30,7 @@ use crate::customers::contacts::CustomerProfile;
 use crate::customers::queries::contacts::{CustomerRecords, person_records};
 use crate::customers::queries::customer_lookup::FindPersonQuery;
 use crate::customers::queries::people::PersonQuery;
+use crate::messaging::email_preferences::copy_seller_opt_outs;
 use crate::{Problem, RequestContext, kinds};
 
 const CODE_DIGITS: usize = 6;
@@ -51,8 +53,10 @@ pub struct EmailToken {
 /// The result of entering a code.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum EmailConfirmation {
-    /// The customer has the new e-mail address.
+    /// The customer has the new e-mail address, and so do all their bookings.
     Confirmed,
+    /// The customer has the new e-mail address. Bookings of an account, or that staff did not select, keep theirs.
+    BookingsKept,
     /// The code is correct, but a venue has failed and keeps the old e-mail address until staff enter the new one again.
     Partial,
     /// The code is wrong, and this many attempts remain.
@@ -101,6 +105,10 @@ impl NewEmail {
                 "/bookings",
                 "must be the customer's own bookings without an account",
             ));
+        }
+        if orders.is_empty() && customer.is_held_by_account(to.as_str()) {
+            let detail = "would reach no booking, because an account's bookings follow only the account";
+            return Err(Problem::invalid("/email", detail));
         }
         let count_at = |venue: u32| orders.iter().filter(|id| id.partition() == venue).count();
         if customer.venues().into_iter().any(|venue| count_at(venue) > MAX_LISTED_RECORDS) {
@@ -180,6 +188,14 @@ impl CustomerProfile {
             .filter(move |order| order.buyer.account.is_none() && venues.contains(&order.id.partition()))
     }
 
+    /// Returns whether an account keeps the customer's records from getting `email`, and no renewal gets it either.
+    fn is_held_by_account(&self, email: &str) -> bool {
+        let subscribers = || self.records.renewals.iter().map(|(_name, renewal)| &renewal.buyer);
+        let mut buyers = self.own_orders().map(|order| &order.buyer).chain(subscribers());
+        subscribers().all(|buyer| buyer.account.is_some())
+            && buyers.any(|buyer| buyer.account.is_some() && !is_same_text(&buyer.email, email))
+    }
+
     /// Returns one order of each purchase under the customer's name, and the number of purchases that exceed the limit
     /// of 100 at a venue. Another name may be a relative who shares the old mailbox.
     #[must_use]
@@ -246,24 +262,58 @@ pub async fn confirm_email(
     let replica = context.replica().clone();
     let (customer, query) = read_customer(&replica, token.customer).await?.ok_or_else(ended)?;
     let mut records = CustomerRecords::default();
-    if customer.pending_email_for(token.link, replica.now_ms()).is_some() {
-        let others = if query.has_email() {
-            context.selling().seller_selection(Some(customer.seller.owner())).venues
-        } else {
-            Vec::new()
-        };
-        let selection =
-            Selection::new(Some(customer.seller), others.into_iter().chain([customer.id.partition()]));
-        let (found, gaps) = person_records(&replica, &selection, query).await;
-        require_complete(&gaps)?;
-        records = found;
+    if let Some(pending) = customer.pending_email_for(token.link, replica.now_ms()) {
+        records = read_records(context, &customer, query).await?;
+        // The opt-outs must be in place before the first e-mail goes to the new mailbox.
+        if pending.request.code == code {
+            let old_emails: Vec<&str> = customer.emails().collect();
+            for old_email in old_emails {
+                copy_seller_opt_outs(&replica, customer.seller, old_email, &pending.request.email).await?;
+            }
+        }
     } else if key.is_none() {
         return Err(ended());
     }
     // A client that disconnects must not stop the change between two venues.
     let change =
         Box::pin(async move { apply_code(&replica, key, &customer, token.link, code, &records).await });
-    tokio::spawn(change).await.map_err(|error| Problem::unexpected(&error))?
+    let result = tokio::spawn(change).await.map_err(|error| Problem::unexpected(&error))??;
+    // The change has succeeded, so a failed check only selects the more cautious result.
+    if result == EmailConfirmation::Confirmed
+        && Box::pin(has_kept_bookings(context, token.customer)).await.unwrap_or(true)
+    {
+        return Ok(EmailConfirmation::BookingsKept);
+    }
+    Ok(result)
+}
+
+/// Returns whether a purchase of the customer, or a renewal, lacks their current e-mail address.
+async fn has_kept_bookings(context: &RequestContext, id: CustomerId) -> Result<bool, Problem> {
+    let (customer, query) = read_customer(context.replica(), id).await?.ok_or_else(ended)?;
+    let mut records = read_records(context, &customer, query).await?;
+    records.exclude_other_names();
+    let purchases = records.history.orders.iter().filter(|order| is_purchase(order, u64::MAX));
+    let subscribers = records.renewals.iter().map(|(_name, renewal)| &renewal.buyer);
+    let mut buyers = purchases.map(|order| &order.buyer).chain(subscribers);
+    Ok(buyers.any(|buyer| customer.owns(buyer) && !is_same_text(&buyer.email, &customer.email)))
+}
+
+/// Reads the customer's records at all of the seller's venues.
+async fn read_records(
+    context: &RequestContext,
+    customer: &Customer,
+    query: PersonQuery,
+) -> Result<CustomerRecords, Problem> {
+    let others = if query.has_email() {
+        context.selling().seller_selection(Some(customer.seller.owner())).venues
+    } else {
+        Vec::new()
+    };
+    let selection =
+        Selection::new(Some(customer.seller), others.into_iter().chain([customer.id.partition()]));
+    let (records, gaps) = person_records(context.replica(), &selection, query).await;
+    require_complete(&gaps)?;
+    Ok(records)
 }
 
 /// If the request has ended, the ledger only repeats the outcome for `key`.

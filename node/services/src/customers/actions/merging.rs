@@ -6,10 +6,11 @@ use marquee_cluster::audit_notes;
 use marquee_cluster::queries::indexed::{Gaps, Selection};
 use marquee_cluster::replica::Replica;
 use marquee_compile_once::compile_once;
-use marquee_ledger::customers::contact::ContactInput;
+use marquee_ledger::customers::contact::{ContactInput, MAX_NOTE_CHARS};
 use marquee_ledger::customers::contact_records::CustomerRecord;
 use marquee_ledger::customers::{
-    CustomerAction, CustomerCommand, CustomerField, CustomerRef, CustomerRefusal, MAX_MERGED, is_same_text,
+    CustomerAction, CustomerCommand, CustomerField, CustomerOutcome, CustomerRef, CustomerRefusal,
+    MAX_MERGED, is_same_text,
 };
 use marquee_ledger::{CustomerId, RequestKey};
 
@@ -18,6 +19,7 @@ use super::{load_managed_customer, require_complete, submit, succeed_if_repeated
 use crate::box_office::customer_picks::format_pick;
 use crate::customers::contacts::{CustomerProfile, NamedCustomer};
 use crate::customers::queries::customer_lookup::{CustomerMatch, FindPersonQuery, find_person};
+use crate::imports::orders::join_details;
 use crate::{Problem, RequestContext, kinds};
 
 /// The fields that staff choose in a merge, with their names in forms and in the API.
@@ -91,10 +93,12 @@ pub async fn load_other_customer(
     Ok(other)
 }
 
-/// Merges `other` into the customer of `record`. Its values win in the fields `takes`, and fill the empty ones.
+/// Merges `other` into the customer of `record`. Its values win in the fields `takes`, and fill the empty ones. Phone
+/// numbers and notes are joined; see [`merged_values`].
 ///
 /// # Errors
-/// See [`load_other_customer`]. Also `customer-conflict` if nothing could join the two, or too many were merged.
+/// See [`load_other_customer`]. Also `customer-conflict` if nothing could join the two, too many were merged, or the
+/// joined note would be too long.
 #[compile_once]
 pub async fn merge_customers(
     context: &RequestContext,
@@ -164,6 +168,31 @@ pub async fn move_record(
         .await
 }
 
+/// Returns the values of [`MERGE_FIELDS`] after a merge, or `None` if the note would be too long. The phone numbers and
+/// notes of both are kept, and `takes` only puts the other's first. Phone numbers that do not fit go to the note.
+#[must_use]
+pub fn merged_values(
+    customer: &CustomerProfile,
+    other: &CustomerProfile,
+    takes: &[CustomerField],
+) -> Option<[String; 5]> {
+    let mut chosen = customer.field_values();
+    let mut rejected = other.field_values();
+    for ((own, theirs), (_name, field)) in chosen.iter_mut().zip(&mut rejected).zip(MERGE_FIELDS) {
+        if !theirs.is_empty() && (own.is_empty() || takes.contains(&field)) {
+            std::mem::swap(own, theirs);
+        }
+    }
+    let [name, email, phone, address, note] = chosen;
+    let [_name, _email, more_phones, _address, mut more_notes] = rejected;
+    let mut joined = ContactInput::filled(&phone, "", &note);
+    if !join_details(&mut joined, &ContactInput::filled(&more_phones, "", "")).is_empty() {
+        more_notes = format!("{more_notes}\n{more_phones}");
+    }
+    let fits = join_details(&mut joined, &ContactInput::filled("", "", &more_notes)).is_empty();
+    fits.then(|| [name, email, joined.phone.unwrap_or_default(), address, joined.note.unwrap_or_default()])
+}
+
 /// The two customers of a merge, and the values that result.
 struct Merge<'m> {
     customer: &'m CustomerProfile,
@@ -171,6 +200,10 @@ struct Merge<'m> {
     takes: &'m [CustomerField],
     /// In the order of [`MERGE_FIELDS`].
     values: [String; 5],
+    /// The one whose name is not chosen, or `other` if the names are equal.
+    rejected: &'m CustomerProfile,
+    /// The records that have the rejected name, but the e-mail address of the customer with the chosen one.
+    strays: BTreeSet<CustomerRecord>,
     emails: BTreeSet<String>,
     venues: Vec<u32>,
 }
@@ -181,17 +214,22 @@ impl<'m> Merge<'m> {
         other: &'m CustomerProfile,
         takes: &'m [CustomerField],
     ) -> Result<Self, Problem> {
-        let mut values = customer.field_values();
-        for ((value, theirs), (_name, field)) in values.iter_mut().zip(other.field_values()).zip(MERGE_FIELDS)
-        {
-            if !theirs.is_empty() && (value.is_empty() || takes.contains(&field)) {
-                *value = theirs;
+        let values = merged_values(customer, other, takes).ok_or_else(|| {
+            let detail = format!("the joined notes exceed {MAX_NOTE_CHARS} characters; shorten one first");
+            Problem::new(kinds::CUSTOMER_CONFLICT).detail(detail)
+        })?;
+        let rejected = if values[0] == customer.name { other } else { customer };
+        let mut strays = BTreeSet::new();
+        for (record, name) in customer.records.other_names.iter().chain(&other.records.other_names) {
+            if is_same_text(name, &rejected.name) && !rejected.records.unlinked.contains(record) {
+                strays.insert(*record);
             }
         }
         let mut emails = BTreeSet::from([customer.email.to_lowercase(), other.email.to_lowercase()]);
         emails.extend(customer.other_emails().into_iter().chain(other.other_emails()));
         emails.remove("");
-        let venues = customer.own_venue_last(customer.venues().into_iter().chain(other.venues()));
+        let venues = customer.venues().into_iter().chain(other.venues());
+        let venues = customer.own_venue_last(venues.chain(strays.iter().map(|record| record.partition())));
         if venues.len() > 1 && emails.is_empty() {
             let detail = "customers at different venues can be merged only if one has an e-mail address";
             return Err(Problem::new(kinds::CUSTOMER_CONFLICT).detail(detail));
@@ -203,25 +241,44 @@ impl<'m> Merge<'m> {
         if emails.len() > MAX_MERGED || venues.iter().any(|venue| merged_at(*venue) >= MAX_MERGED) {
             return Err(CustomerRefusal::TooMany.into());
         }
-        Ok(Self { customer, other, takes, values, emails, venues })
+        Ok(Self { customer, other, takes, values, rejected, strays, emails, venues })
     }
 
     /// Returns the customer that remains at the venue.
     async fn apply_at(&self, replica: &Replica, venue: u32) -> Result<Option<CustomerId>, Problem> {
+        let [name, email, phone, address, note] = &self.values;
         let own = self.customer.link_at(replica, venue).await?;
         let theirs = self.other.link_at(replica, venue).await?;
-        let Some(survivor) = own.iter().chain(&theirs).next().copied() else { return Ok(None) };
-        let mut actions = Vec::new();
-        for id in own.iter().chain(&theirs).filter(|id| **id != survivor) {
-            let takes = if own.contains(id) { Vec::new() } else { self.takes.to_vec() };
+        let mut ids = [own.as_slice(), theirs.as_slice()].concat();
+        for record in self.strays.iter().filter(|record| record.partition() == venue) {
+            let seller = self.customer.grant.organization;
+            let link = CustomerCommand::new(seller, CustomerRef::Record(*record), CustomerAction::Link);
+            if let CustomerOutcome::Saved(id) = submit(replica, None, link).await?
+                && !ids.contains(&id)
+            {
+                ids.push(id);
+            }
+        }
+        let Some(survivor) = ids.first().copied() else { return Ok(None) };
+        // The joined details come first, so that a failure after the other customer has ended loses none.
+        let mut actions = vec![CustomerAction::Correct(ContactInput::filled(phone, address, note))];
+        let mut takes = self.takes.to_vec();
+        takes.retain(|field| matches!(field, CustomerField::Name | CustomerField::Email));
+        for id in ids.iter().filter(|id| **id != survivor) {
+            let takes = if theirs.contains(id) { takes.clone() } else { Vec::new() };
             actions.push(CustomerAction::Merge { other: *id, takes });
         }
-        let [name, email, phone, address, note] = &self.values;
         // Venues are joined by name and e-mail address, so one that knows only one of the two must follow.
         if own.is_empty() || theirs.is_empty() {
-            let known = if own.is_empty() { self.other } else { self.customer };
+            let known = match (own.is_empty(), theirs.is_empty()) {
+                (false, _) => self.customer,
+                (true, false) => self.other,
+                (true, true) => self.rejected,
+            };
             if known.name != *name {
                 actions.push(CustomerAction::Rename(name.clone()));
+            } else if self.rejected.name != *name && !self.rejected.name.is_empty() {
+                actions.push(CustomerAction::ReplaceName(self.rejected.name.clone()));
             }
             // A renewal would get the e-mail address too, which takes a confirmation.
             let is_renewal = |record: &CustomerRecord| {
@@ -233,10 +290,14 @@ impl<'m> Merge<'m> {
         }
         if self.venues.len() > 1 {
             actions.extend(self.emails.iter().cloned().map(CustomerAction::AddEmail));
-            actions.push(CustomerAction::Correct(ContactInput::filled(phone, address, note)));
         }
         for action in actions {
-            self.customer.submit(replica, None, survivor, action).await?;
+            let is_new = matches!(action, CustomerAction::ReplaceName(_));
+            match self.customer.submit(replica, None, survivor, action).await {
+                // Below feature level 23, a merge leaves these names.
+                Err(problem) if is_new && problem.code() == kinds::UPDATE_UNFINISHED.code => {}
+                result => result?,
+            }
         }
         Ok(Some(survivor))
     }

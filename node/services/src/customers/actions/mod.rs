@@ -7,12 +7,13 @@ mod email_change;
 mod erasure;
 mod export;
 mod merging;
+mod personal_data;
 mod search;
 
 use std::collections::BTreeSet;
 
 use marquee_cluster::audit_notes;
-use marquee_cluster::queries::indexed::{Gaps, Selection};
+use marquee_cluster::queries::indexed::Gaps;
 use marquee_cluster::replica::Replica;
 use marquee_compile_once::compile_once;
 use marquee_ledger::customers::contact::ContactInput;
@@ -30,12 +31,14 @@ pub use self::email_change::{
 pub use self::erasure::{ErasureReview, erase_customer, review_erasure};
 pub use self::export::{CustomerExport, export_customer};
 pub use self::merging::{
-    MERGE_FIELDS, find_other_customers, load_other_customer, merge_customers, move_record, parse_reference,
+    MERGE_FIELDS, find_other_customers, load_other_customer, merge_customers, merged_values, move_record,
+    parse_reference,
 };
+pub use self::personal_data::SharedRecords;
 pub use self::search::find_unlisted_customers;
 use super::contacts::{CustomerProfile, NamedCustomer, correct_contact, load_customer};
 use crate::box_office::customer_picks::format_pick;
-use crate::customers::queries::customer_lookup::{BuyerData, BuyerDataQuery, FindPersonQuery, find_person};
+use crate::customers::queries::customer_lookup::{FindPersonQuery, find_person};
 use crate::sales::input::{NAME_CHARS_MAX, validate_line};
 use crate::{Problem, RequestContext, kinds};
 
@@ -195,7 +198,7 @@ async fn succeed_if_repeated(
 }
 
 #[compile_once]
-pub(super) async fn submit(
+pub(crate) async fn submit(
     replica: &Replica,
     key: Option<RequestKey>,
     command: CustomerCommand,
@@ -293,18 +296,5 @@ impl CustomerProfile {
         submit(replica, key, CustomerCommand::new(self.grant.organization, CustomerRef::Id(id), action))
             .await?;
         Ok(())
-    }
-
-    async fn read_buyer_data(&self, replica: &Replica) -> Result<BuyerData, Problem> {
-        let orders: Vec<OrderId> = self.own_orders().map(|order| order.id).collect();
-        let selection = Selection::new(Some(self.grant.organization), orders.iter().map(|id| id.partition()));
-        let (groups, gaps) =
-            replica.query_index(&selection, BuyerDataQuery::new(orders, replica.now_ms())).await;
-        require_complete(&gaps)?;
-        let mut data = BuyerData::default();
-        for group in groups {
-            data.merge(group);
-        }
-        Ok(data)
     }
 }

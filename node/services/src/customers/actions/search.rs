@@ -1,12 +1,12 @@
-//! Searching for people with the till's lookup. The customer list has only one row for each buyer's e-mail address.
+//! Searching for people with the till's lookup. It also finds those whom the customer list lacks, because they have no order.
 
 use std::collections::BTreeSet;
 
 use futures_util::future::join_all;
 use marquee_cluster::queries::indexed::{Gaps, Selection};
 use marquee_compile_once::compile_once;
+use marquee_ledger::customers::CustomerRef;
 use marquee_ledger::customers::contact_records::CustomerRecord;
-use marquee_ledger::customers::{CustomerRef, is_same_text};
 use marquee_state::organizations::Grant;
 
 use crate::RequestContext;
@@ -30,10 +30,7 @@ pub async fn find_unlisted_customers(
 ) -> (Vec<(CustomerMatch, Option<CustomerRecord>)>, Gaps) {
     let selection = context.selling().customer_selection(grant);
     let (mut matches, gaps) = find_matches(context, &selection, text).await;
-    matches.retain(|found| {
-        !found.is_similar
-            && !listed.iter().any(|row| row.email == found.email && is_same_text(&row.name, &found.name))
-    });
+    matches.retain(|found| !found.is_similar && !listed.iter().any(|row| row.is_match(found)));
     keep_first_people(&mut matches);
     let mut lookups = Vec::new();
     for found in &matches {

@@ -51,14 +51,14 @@ pub enum SeasonTicket {
 #[derive(Debug, Clone, Copy, Serialize, Deserialize)]
 pub struct AudienceMembersQuery(pub(crate) TicketFilter);
 
-/// Fetches the conditions that each lowercase e-mail address meets in one group, in the same sequence.
+/// Fetches the conditions that are not set, or that each lowercase e-mail address meets in one group, in the same sequence.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct AudienceMatchesQuery {
     pub(crate) filter: TicketFilter,
     pub(crate) emails: Vec<String>,
 }
 
-/// The conditions of a [`TicketFilter`] that are met or not set.
+/// Some of the conditions of a [`TicketFilter`].
 #[derive(Debug, Clone, Copy, Serialize, Deserialize)]
 pub struct TicketMatches {
     pub(crate) event: bool,
@@ -86,6 +86,69 @@ impl TicketFilter {
     #[must_use]
     pub const fn is_empty(&self) -> bool {
         self.event.is_none() && self.season_ticket.is_none()
+    }
+
+    /// Returns orders that include all that meet one of the conditions, or `None` if there are too many.
+    pub(super) fn member_orders(
+        self,
+        reader: &CustomerReader<'_>,
+        selection: &Selection,
+    ) -> Result<Option<Vec<Order>>, FatalError> {
+        let mut ids = Vec::new();
+        if let Some(event) = self.event {
+            let lists = [OrderList::Event(event)];
+            let positions = reader.index.newest_orders(
+                &reader.scopes,
+                &lists,
+                &(0..u64::MAX),
+                None,
+                MEMBER_RECORDS_MAX + 1,
+            )?;
+            ids.extend(positions.iter().map(|position| split_recency(position).1));
+        } else if let Some(wanted) = self.season_ticket {
+            for package in seller_packages(&reader.ledger, selection)? {
+                if wanted.includes(package.id) && ids.len() <= MEMBER_RECORDS_MAX {
+                    ids.extend(reader.ledger.subscription_ids(&package)?);
+                }
+            }
+        }
+        if ids.len() > MEMBER_RECORDS_MAX {
+            return Ok(None);
+        }
+        let mut orders = Vec::new();
+        for id in ids {
+            if self.event.is_some() {
+                orders.extend(reader.ledger.order(id)?);
+            } else {
+                orders.extend(reader.ledger.purchase(id)?.into_iter().flat_map(|purchase| purchase.orders));
+            }
+        }
+        Ok(Some(orders))
+    }
+
+    /// Returns the conditions that are set and that an order meets. The tickets of an exchange count.
+    pub(super) fn met_by(self, ledger: &Reader<'_>, order: &Order) -> Result<TicketMatches, FatalError> {
+        let is_valid = is_purchase(order, u64::MAX) && order.valid_tickets().next().is_some();
+        let season_ticket = self.season_ticket.filter(|_wanted| is_valid);
+        Ok(TicketMatches {
+            event: is_valid && self.event == Some(order.event),
+            season_ticket: season_ticket.map_or(Ok(false), |wanted| wanted.matches(ledger, order))?,
+        })
+    }
+
+    /// Returns the conditions that are not set, which everybody meets.
+    pub(super) const fn unset(self) -> TicketMatches {
+        TicketMatches { event: self.event.is_none(), season_ticket: self.season_ticket.is_none() }
+    }
+}
+
+impl TicketMatches {
+    pub(super) const fn union(self, other: Self) -> Self {
+        Self { event: self.event || other.event, season_ticket: self.season_ticket || other.season_ticket }
+    }
+
+    pub(super) const fn is_complete(self) -> bool {
+        self.event && self.season_ticket
     }
 }
 
@@ -116,34 +179,9 @@ impl IndexQuery for AudienceMembersQuery {
         state: &Snapshot,
     ) -> Result<Self::Answer, Failure> {
         let reader = CustomerReader::new(selection, index, state)?;
-        let mut ids = Vec::new();
-        if let Some(event) = self.0.event {
-            let lists = [OrderList::Event(event)];
-            let positions =
-                index.newest_orders(&reader.scopes, &lists, &(0..u64::MAX), None, MEMBER_RECORDS_MAX + 1)?;
-            ids.extend(positions.iter().map(|position| split_recency(position).1));
-        } else if let Some(wanted) = self.0.season_ticket {
-            for package in seller_packages(&reader.ledger, selection)? {
-                if wanted.includes(package.id) && ids.len() <= MEMBER_RECORDS_MAX {
-                    ids.extend(reader.ledger.subscription_ids(&package)?);
-                }
-            }
-        }
-        if ids.len() > MEMBER_RECORDS_MAX {
-            return Ok(None);
-        }
-        let mut orders = Vec::new();
-        let mut emails = BTreeSet::new();
-        for id in ids {
-            if self.0.event.is_some() {
-                orders.extend(reader.ledger.order(id)?);
-            } else {
-                orders.extend(reader.ledger.purchase(id)?.into_iter().flat_map(|purchase| purchase.orders));
-            }
-            emails.extend(orders.drain(..).map(|order| order.buyer.email.to_lowercase()));
-        }
-        emails.remove("");
-        Ok(Some(emails))
+        let Some(orders) = self.0.member_orders(&reader, selection)? else { return Ok(None) };
+        let emails = orders.iter().map(|order| order.buyer.email.to_lowercase());
+        Ok(Some(emails.filter(|email| !email.is_empty()).collect()))
     }
 }
 
@@ -159,18 +197,12 @@ impl IndexQuery for AudienceMatchesQuery {
         state: &Snapshot,
     ) -> Result<Self::Answer, Failure> {
         let reader = CustomerReader::new(selection, index, state)?;
-        let TicketFilter { event, season_ticket } = self.filter;
         let mut all = Vec::new();
         for email in &self.emails {
-            let mut found = TicketMatches { event: event.is_none(), season_ticket: season_ticket.is_none() };
+            let mut found = self.filter.unset();
             reader.for_each_order(email, None, &mut |order| {
-                if is_purchase(&order, u64::MAX) && order.valid_tickets().next().is_some() {
-                    found.event |= event == Some(order.event);
-                    if let Some(wanted) = season_ticket.filter(|_wanted| !found.season_ticket) {
-                        found.season_ticket = wanted.matches(&reader.ledger, &order)?;
-                    }
-                }
-                Ok(!(found.event && found.season_ticket))
+                found = found.union(self.filter.met_by(&reader.ledger, &order)?);
+                Ok(!found.is_complete())
             })?;
             all.push(found);
         }

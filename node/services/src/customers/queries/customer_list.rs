@@ -1,37 +1,30 @@
-//! Lists customers by their last purchase, newest first.
+//! Lists customers by their last purchase, newest first. A row is an e-mail address, or a [person](super::listed_people).
 //!
-//! A customer can have orders in several groups, so each batch takes two steps. First, each group returns *candidates*:
-//! the next purchases that are their buyers' latest in that group. Then all groups return these buyers' sums. A customer
-//! is listed in the batch that spans their latest purchase of all.
+//! A customer can have orders in several groups, so each batch takes two steps. First, each group returns
+//! [*candidates*](super::candidates): the next purchases that may be their buyers' latest. Then all groups return these
+//! buyers' totals. A customer is listed in the batch that spans their latest purchase of all.
 
+use std::cmp::Reverse;
 use std::collections::BTreeSet;
+use std::ops::Range;
 
-use marquee_cluster::queries::indexed::{Gaps, IndexQuery, Selection};
-use marquee_cluster::remote_query;
-use marquee_cluster::replica::{Failure, Replica, Snapshot};
+use marquee_cluster::queries::indexed::{Gaps, Selection};
+use marquee_cluster::replica::Replica;
 use marquee_compile_once::compile_once;
-use marquee_ledger::customers::contact::ContactDetails;
-use marquee_ledger::{FatalError, OrderId};
-use marquee_state::sales_index::SalesIndex;
-use marquee_state::sales_index::views::customers::is_purchase;
-use marquee_state::sales_index::views::orders::{OrderList, Recency, split_recency};
-use marquee_state::sales_index::views::terms::Person;
-use serde::{Deserialize, Serialize};
+use marquee_ledger::{OrderId, levels};
 
-use crate::customers::queries::audiences::{Audience, AudienceMatchesQuery, AudienceMembersQuery};
-use crate::customers::queries::customers::{
-    Customer, CustomerCursor, CustomerReader, cursor_position, customer_totals,
-};
-use crate::customers::queries::listed_details::{ListedDetails, listed_details};
+use super::audiences::{Audience, AudienceMatchesQuery, AudienceMembersQuery, TicketFilter, TicketMatches};
+use super::candidates::{Candidates, CandidatesQuery, PeopleCandidatesQuery, Search};
+use super::customers::{Customer, CustomerCursor, customer_totals};
+use super::listed_details::{ListedDetails, listed_details};
+use super::listed_people::PeopleReader;
+use super::person_sales::PersonCandidate;
 use crate::orders::search::keywords::Keywords;
-use crate::orders::search::name_search::NameSearch;
 
 /// The most candidates that a group returns at once.
 const GROUP_CANDIDATES_MAX: usize = 500;
 /// The most candidates of all groups in one batch.
 const BATCH_CANDIDATES_MAX: usize = 2_000;
-/// How many orders a group examines for each candidate that it may return.
-const ORDERS_PER_CANDIDATE: usize = 4;
 /// Consent is *rare* if a batch lists at most one in this many of its candidates.
 const RARE_CONSENT_RATIO: usize = 8;
 /// A page that is not full after this many batches is returned as it is, with a cursor.
@@ -58,6 +51,9 @@ pub struct CustomerScan {
     query: CandidatesQuery,
     consent: Option<bool>,
     audience: Audience,
+    lists_people: bool,
+    /// The e-mail addresses that a mailing list has returned so far.
+    mailed: BTreeSet<String>,
     batches: usize,
     /// The number of the batch that follows the first one in which consent was rare.
     consents_batch: Option<usize>,
@@ -65,24 +61,11 @@ pub struct CustomerScan {
     gaps: Gaps,
 }
 
-/// Fetches a group's next candidates.
-#[derive(Debug, Clone, Serialize, Deserialize)]
-pub struct CandidatesQuery {
-    words: String,
-    matches_substrings: bool,
-    after: Option<CustomerCursor>,
-    limit: usize,
-    as_of_ms: u64,
-    /// Requests all customers with consent instead. If they exceed the limit, the group stops without returning any.
-    selects_consents: bool,
-}
-
-/// The result of a [`CandidatesQuery`].
-#[derive(Debug, Default, Serialize, Deserialize)]
-pub struct Candidates {
-    /// The orders with their lowercase e-mail addresses.
-    orders: Vec<(CustomerCursor, String)>,
-    /// The last order that was examined, unless no other follows.
+/// The rows for one batch of candidates. Some may belong to another batch.
+struct Batch {
+    rows: Vec<Customer>,
+    candidate_count: usize,
+    /// The position at which the batch ends, unless it is the last.
     stopped_at: Option<CustomerCursor>,
 }
 
@@ -105,6 +88,8 @@ impl CustomerScan {
             query,
             consent,
             audience: Audience::default(),
+            lists_people: false,
+            mailed: BTreeSet::new(),
             batches: 0,
             consents_batch: None,
             is_finished: false,
@@ -119,13 +104,27 @@ impl CustomerScan {
         self
     }
 
+    /// Lists people instead of e-mail addresses. The words then match the buyer of any of their orders. It has no effect
+    /// until a rolling upgrade has finished, because older leaders lack the queries.
+    #[must_use]
+    pub fn of_people(self) -> Self {
+        Self { lists_people: self.replica.feature_level() >= levels::LISTED_PEOPLE, ..self }
+    }
+
+    /// Returns whether the rows are people.
+    #[must_use]
+    pub const fn lists_people(&self) -> bool {
+        self.lists_people
+    }
+
     /// Keeps only the customers of an audience. Its ticket filter requires feature level 22.
     #[must_use]
     pub fn within(self, audience: Audience) -> Self {
         Self { audience, ..self }
     }
 
-    /// Returns up to `limit` customers behind the cursor `after`.
+    /// Returns up to `limit` customers behind the cursor `after`. It adds one more if the last two share their position:
+    /// a customer and the person who paid for them.
     #[compile_once]
     pub async fn page(&mut self, after: Option<CustomerCursor>, limit: usize) -> CustomerListPage {
         self.query.after = after;
@@ -141,25 +140,36 @@ impl CustomerScan {
         }
         let mut next = self.query.after;
         if customers.len() > limit {
-            customers.truncate(limit);
-            next = customers.last().and_then(|last| last.last_purchase);
+            next = customers[..limit].last().and_then(Customer::position);
+            customers.retain(|customer| customer.position() >= next);
         }
         CustomerListPage { customers, next, gaps: self.gaps.clone() }
     }
 
     /// Returns the next customers, possibly none, or `None` at the end. Purchases since the scan was created are left
     /// out, because they would move their buyers to a part of the list that has been read.
+    ///
+    /// A scan of the customers with consent is a mailing list: it has one row for each e-mail address that has consent.
+    /// In any other scan, a person without a current e-mail address has the first one with consent.
     pub async fn next_batch(&mut self) -> Option<Vec<Customer>> {
-        if self.is_finished { None } else { Some(self.read_batch(BATCH_CANDIDATES_MAX).await) }
+        if self.is_finished {
+            return None;
+        }
+        let mut rows = self.read_batch(BATCH_CANDIDATES_MAX).await;
+        if self.lists_people && self.consent == Some(true) {
+            rows = rows.iter().flat_map(Customer::per_email).collect();
+            rows.retain(|row| row.has_consent() && self.mailed.insert(row.email.clone()));
+        }
+        for row in rows.iter_mut().filter(|row| row.email.is_empty()) {
+            let consenting = row.per_email().find(Customer::has_consent);
+            if let Some(consenting) = consenting {
+                *row = consenting;
+            }
+        }
+        Some(rows)
     }
 
-    /// Returns the newest contact details of each customer.
-    #[compile_once]
-    pub async fn contacts(&mut self, customers: &[Customer]) -> Vec<ContactDetails> {
-        self.details(customers).await.into_iter().map(|details| details.contact).collect()
-    }
-
-    /// Returns the details of each customer's last buyer.
+    /// Returns the details of each row's person, or of the last buyer with its e-mail address.
     #[compile_once]
     pub async fn details(&mut self, customers: &[Customer]) -> Vec<ListedDetails> {
         let (found, gaps) = listed_details(&self.replica, &self.selection, customers).await;
@@ -175,32 +185,21 @@ impl CustomerScan {
 
     #[compile_once]
     async fn read_batch(&mut self, count: usize) -> Vec<Customer> {
-        let span_ms = self.audience.span_ms();
+        let span_ms = self.span_ms();
         if let Some(span_ms) = &span_ms {
             let end = (span_ms.end, OrderId(0));
             self.query.after = Some(self.query.after.map_or(end, |after| after.min(end)));
         }
-        let (emails, stopped_at) = self.next_emails(count).await;
-        let candidate_count = emails.len();
-        let emails = self.with_tickets(emails).await;
-        let (totals, gaps) =
-            customer_totals(&self.replica, &self.selection, emails, self.query.as_of_ms).await;
-        self.add_gaps(gaps);
-        let search = Search::new(&self.query);
-        let mut customers = Vec::<Customer>::new();
-        for customer in totals {
-            let last = customer.last_purchase;
-            let is_in_batch = last.is_some_and(|last| self.audience.includes_last_purchase(last))
-                && last >= stopped_at
-                && (self.query.after.is_none() || last < self.query.after);
-            if is_in_batch
-                && self.consent.is_none_or(|wanted| wanted == customer.has_consent())
-                && search.matches(&customer.name, &customer.email)
-            {
-                let index = customers.partition_point(|other| other.last_purchase > last);
-                customers.insert(index, customer);
-            }
-        }
+        let Batch { rows: mut customers, candidate_count, stopped_at } =
+            if self.lists_people { self.read_people(count).await } else { self.read_emails(count).await };
+        customers.retain(|customer| {
+            let position = customer.position();
+            customer.last_purchase.is_some_and(|last| self.audience.includes_last_purchase(last))
+                && position >= stopped_at
+                && (self.query.after.is_none() || position < self.query.after)
+                && self.consent.is_none_or(|wanted| wanted == customer.has_any_consent())
+        });
+        customers.sort_by_key(|customer| Reverse(customer.position()));
         let start_ms = span_ms.map_or(0, |span_ms| span_ms.start);
         self.query.after = stopped_at.filter(|(at_ms, _order)| *at_ms >= start_ms);
         self.is_finished = self.query.after.is_none();
@@ -209,6 +208,59 @@ impl CustomerScan {
             self.consents_batch = self.consents_batch.or(Some(self.batches));
         }
         customers
+    }
+
+    /// Returns the period in which all rows have their position. A search lists a person at the order that matches it.
+    fn span_ms(&self) -> Option<Range<u64>> {
+        self.audience.span_ms().filter(|_span| !self.lists_people || self.query.words.is_empty())
+    }
+
+    async fn read_people(&mut self, count: usize) -> Batch {
+        let Candidates { orders, stopped_at } = self.next_people(count).await;
+        let candidate_count = orders.len();
+        let candidates = orders.into_iter().flat_map(|(_position, people)| people).collect();
+        let reader = PeopleReader::new(self.replica.clone(), self.selection.clone());
+        let (rows, gaps) = reader.rows(candidates, self.query.clone(), self.audience.tickets).await;
+        self.add_gaps(gaps);
+        Batch { rows, candidate_count, stopped_at }
+    }
+
+    /// The index names a small audience at once, and also all remaining people if consent is rare.
+    async fn next_people(&mut self, count: usize) -> Candidates<Vec<PersonCandidate>> {
+        let members = Some(self.audience.tickets).filter(|tickets| self.batches == 0 && !tickets.is_empty());
+        self.query.selects_consents = self.consents_batch == Some(self.batches);
+        if members.is_some() || self.query.selects_consents {
+            let all = self.fetch_people(members, BATCH_CANDIDATES_MAX).await;
+            if all.stopped_at.is_none() {
+                return all;
+            }
+        }
+        self.query.selects_consents = false;
+        self.fetch_people(None, count).await
+    }
+
+    async fn fetch_people(
+        &mut self,
+        members: Option<TicketFilter>,
+        count: usize,
+    ) -> Candidates<Vec<PersonCandidate>> {
+        self.query.limit = count.min(GROUP_CANDIDATES_MAX);
+        let query = PeopleCandidatesQuery { query: self.query.clone(), members };
+        let (groups, gaps) = self.replica.query_index(&self.selection, query).await;
+        self.add_gaps(gaps);
+        Candidates::merge(groups, count)
+    }
+
+    async fn read_emails(&mut self, count: usize) -> Batch {
+        let (emails, stopped_at) = self.next_emails(count).await;
+        let candidate_count = emails.len();
+        let emails = self.with_tickets(emails).await;
+        let (mut rows, gaps) =
+            customer_totals(&self.replica, &self.selection, emails, self.query.as_of_ms).await;
+        self.add_gaps(gaps);
+        let search = Search::new(&self.query);
+        rows.retain(|row| search.matches(&row.name, &row.email));
+        Batch { rows, candidate_count, stopped_at }
     }
 
     /// Returns the e-mail addresses of the next batch, and the position at which it ends unless it is the last.
@@ -239,15 +291,15 @@ impl CustomerScan {
         self.add_gaps(gaps);
         let mut kept = Vec::new();
         for (index, email) in emails.into_iter().enumerate() {
-            let matches = || groups.iter().filter_map(|group| group.get(index));
-            if matches().any(|found| found.event) && matches().any(|found| found.season_ticket) {
+            let matches = groups.iter().filter_map(|group| group.get(index).copied());
+            if matches.reduce(TicketMatches::union).is_some_and(TicketMatches::is_complete) {
                 kept.push(email);
             }
         }
         kept
     }
 
-    async fn next_candidates(&mut self, count: usize) -> Candidates {
+    async fn next_candidates(&mut self, count: usize) -> Candidates<String> {
         // If consent is rare, the index names all remaining customers at once.
         if self.consents_batch == Some(self.batches) {
             let consents = self.fetch_candidates(true, BATCH_CANDIDATES_MAX).await;
@@ -258,147 +310,17 @@ impl CustomerScan {
         self.fetch_candidates(false, count).await
     }
 
-    /// Returns up to `count` candidates, from the span that every group has examined.
-    async fn fetch_candidates(&mut self, selects_consents: bool, count: usize) -> Candidates {
+    async fn fetch_candidates(&mut self, selects_consents: bool, count: usize) -> Candidates<String> {
         self.query.selects_consents = selects_consents;
         self.query.limit = count.min(GROUP_CANDIDATES_MAX);
         let (groups, gaps) = self.replica.query_index(&self.selection, self.query.clone()).await;
         self.add_gaps(gaps);
-        let mut stopped_at = groups.iter().filter_map(|group| group.stopped_at).max();
-        let mut orders = Vec::<(CustomerCursor, String)>::new();
-        for order in groups.into_iter().flat_map(|group| group.orders) {
-            if Some(order.0) >= stopped_at {
-                let index = orders.partition_point(|other| other.0 > order.0);
-                orders.insert(index, order);
-            }
-            if orders.len() > count {
-                orders.pop();
-                stopped_at = orders.last().map(|last| last.0);
-            }
-        }
-        Candidates { orders, stopped_at }
+        Candidates::merge(groups, count)
     }
 
     /// Also drops the unreachable venues, so that the scan waits for each only once.
     fn add_gaps(&mut self, gaps: Gaps) {
         self.selection.venues.retain(|venue| !gaps.unreachable.contains(venue));
         self.gaps.merge(gaps);
-    }
-}
-
-remote_query!(CustomerCandidates(Indexed<CandidatesQuery>));
-
-impl IndexQuery for CandidatesQuery {
-    type Answer = Candidates;
-
-    fn read(
-        self,
-        selection: &Selection,
-        index: &SalesIndex,
-        state: &Snapshot,
-    ) -> Result<Candidates, Failure> {
-        let reader = CustomerReader::new(selection, index, state)?;
-        let after = cursor_position(self.after);
-        Ok(match self.selects_consents {
-            true => self.read_consents(&reader)?,
-            false => self.read_purchases(&reader, &after)?,
-        })
-    }
-
-    fn is_trusted(answer: &Self::Answer, venues: &[u32]) -> bool {
-        answer.orders.iter().all(|((_at_ms, order), _email)| venues.contains(&order.partition()))
-    }
-}
-
-impl CandidatesQuery {
-    fn read_consents(&self, reader: &CustomerReader<'_>) -> Result<Candidates, FatalError> {
-        let customers = reader.index.customers_with_consent(&reader.scopes, self.limit + 1)?;
-        if let Some((position, _email)) = customers.get(self.limit) {
-            return Ok(Candidates { orders: Vec::new(), stopped_at: Some(split_recency(position)) });
-        }
-        let orders = customers.into_iter().map(|(position, email)| (split_recency(&position), email));
-        Ok(Candidates { orders: orders.collect(), stopped_at: None })
-    }
-
-    fn read_purchases(&self, reader: &CustomerReader<'_>, after: &Recency) -> Result<Candidates, FatalError> {
-        let search = Search::new(self);
-        let mut after = *after;
-        let mut orders = Vec::new();
-        let mut examined = BTreeSet::<String>::new();
-        // A search for terms is too expensive to repeat.
-        let steps = if matches!(search, Search::Terms(_)) { 1 } else { ORDERS_PER_CANDIDATE };
-        let count = self.limit * ORDERS_PER_CANDIDATE / steps;
-        for _step in 0..steps {
-            let positions = match &search {
-                Search::Terms(terms) => terms.newest_matches(reader.index, &reader.scopes, &after, count)?,
-                Search::All | Search::Domain(_) | Search::Substrings(_) => reader.index.newest_orders(
-                    &reader.scopes,
-                    OrderList::ALL_ORDERS,
-                    &(0..u64::MAX),
-                    Some(after),
-                    count,
-                )?,
-            };
-            for position in positions.iter().map(split_recency) {
-                let Some(order) = reader.ledger.order(position.1)? else { continue };
-                let email = order.buyer.email.to_lowercase();
-                let mut latest = None;
-                if email.is_empty()
-                    || !is_purchase(&order, self.as_of_ms)
-                    || !search.matches(&order.buyer.name, &email)
-                    || !examined.insert(email.clone())
-                {
-                    continue;
-                }
-                reader.for_each_order(&email, None, &mut |other| {
-                    latest = is_purchase(&other, self.as_of_ms).then_some(other.id);
-                    Ok(latest.is_none())
-                })?;
-                if latest == Some(order.id) {
-                    orders.push((position, email));
-                }
-                if orders.len() == self.limit {
-                    return Ok(Candidates { orders, stopped_at: Some(position) });
-                }
-            }
-            match positions.last() {
-                Some(last) if positions.len() == count => after = *last,
-                Some(_) | None => return Ok(Candidates { orders, stopped_at: None }),
-            }
-        }
-        Ok(Candidates { orders, stopped_at: Some(split_recency(&after)) })
-    }
-}
-
-enum Search {
-    All,
-    Terms(NameSearch),
-    /// A text such as `@example.com`, in lowercase. No term starts with a domain, so all orders are examined.
-    Domain(String),
-    Substrings(Keywords),
-}
-
-impl Search {
-    fn new(query: &CandidatesQuery) -> Self {
-        let words = query.words.as_str();
-        let keywords = Keywords::new(&query.words);
-        if keywords.is_empty() {
-            Self::All
-        } else if query.matches_substrings {
-            Self::Substrings(keywords)
-        } else if words.starts_with('@') {
-            Self::Domain(words.to_lowercase())
-        } else {
-            Self::Terms(NameSearch::new(words))
-        }
-    }
-
-    fn matches(&self, name: &str, email: &str) -> bool {
-        match self {
-            Self::All => true,
-            Self::Terms(terms) => terms.check(&Person::new(name, email)).is_some(),
-            Self::Domain(domain) => email.contains(domain.as_str()),
-            Self::Substrings(keywords) => keywords.matches_people(String::new(), &[Person::new(name, email)]),
-        }
     }
 }

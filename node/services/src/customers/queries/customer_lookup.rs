@@ -88,6 +88,9 @@ pub struct BuyerData {
     pub documents: Vec<(Document, DocumentDetails)>,
     /// The data that an erasure leaves for now.
     pub retained: RetainedData,
+    /// The notes for door staff, without empty ones.
+    #[serde(default)]
+    pub door_notes: Vec<(OrderId, String)>,
 }
 
 impl FindPersonQuery {
@@ -140,7 +143,7 @@ impl ReadQuery for FindPersonQuery {
         let query = if self.is_pick {
             PersonQuery::of_pick(&ledger, self.reference)?.filter(PersonQuery::is_linkable)
         } else {
-            Some(PersonQuery::of_record(&ledger, &person)?)
+            Some(PersonQuery::of_page(state, &person)?)
         };
         let Some(query) = query else { return Ok(lookup) };
         let customer = query.customer().map(|id| ledger.customer(id)).transpose()?.flatten();
@@ -239,6 +242,8 @@ impl IndexQuery for BuyerDataQuery {
         for id in self.orders.into_iter().filter(|id| selection.venues.contains(&id.partition())) {
             let Some(order) = ledger.order(id)? else { continue };
             data.retained = data.retained.union(ledger.retained_data(&order, 0, self.now_ms)?);
+            let note = ledger.door_note(&order)?.text;
+            data.door_notes.extend((!note.is_empty()).then_some((id, note)));
             for document in ledger.order_documents(id)? {
                 if !document.names_former_buyer {
                     let details = ledger.document_details(document.number)?.unwrap_or_default();
@@ -258,6 +263,7 @@ impl BuyerData {
     /// Adds the result of another group.
     pub fn merge(&mut self, other: Self) {
         self.documents.extend(other.documents);
+        self.door_notes.extend(other.door_notes);
         self.retained = self.retained.union(other.retained);
     }
 }

@@ -1,4 +1,4 @@
-//! The totals and orders of customers. A customer is an e-mail address, whatever its case, that has bought tickets.
+//! The totals and orders of e-mail addresses that have bought tickets, whatever their case.
 
 use std::collections::BTreeMap;
 
@@ -9,22 +9,23 @@ use marquee_compile_once::compile_once;
 use marquee_ledger::customers::marketing::MarketingChoice;
 use marquee_ledger::store::read::Reader;
 use marquee_ledger::{Currency, FatalError, Order, OrderId, PerformanceId, TicketId};
-use marquee_state::sales_index::views::customers::is_purchase;
+use marquee_state::sales_index::views::customers::{CustomerSums, is_purchase};
 use marquee_state::sales_index::views::orders::{Recency, recency, split_recency};
 use marquee_state::sales_index::{SalesIndex, Scope, View};
 use serde::{Deserialize, Serialize};
 
+use super::listed_people::ListedPerson;
 use crate::orders::queries::purchase_rows::PurchaseRows;
 
 /// A position in a list of customers or of their orders: the time and id of a purchase. It contains no personal data.
 pub type CustomerCursor = (u64, OrderId);
 
-/// The totals of one e-mail address.
+/// The totals of one e-mail address, or of one person.
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]
 pub struct Customer {
     /// The e-mail address, in lowercase.
     pub email: String,
-    /// The name on the latest purchase.
+    /// The name on the latest purchase, or the person's.
     pub name: String,
     /// Number of purchases, including canceled ones. An exchange is not another purchase.
     pub orders: u32,
@@ -32,12 +33,15 @@ pub struct Customer {
     pub tickets: u32,
     /// Revenue after refunds and chargebacks, in minor units.
     pub net_spend: Vec<(Currency, i64)>,
-    /// The latest purchase. Every listed customer has one.
+    /// The latest purchase. Every listed customer has one. An exchange counts only if they have no other order.
     pub last_purchase: Option<CustomerCursor>,
     /// The performance of the latest purchase.
     pub last_performance: Option<PerformanceId>,
-    /// The latest explicit choice about marketing.
+    /// The latest explicit choice about marketing to `email`.
     pub marketing: Option<MarketingChoice>,
+    /// Set in the rows of a list of people.
+    #[serde(skip)]
+    pub person: Option<Box<ListedPerson>>,
 }
 
 /// One page of a customer's orders.
@@ -77,7 +81,34 @@ impl Customer {
         self.marketing.is_some_and(|choice| choice.is_granted)
     }
 
-    fn merge(&mut self, other: Self) {
+    /// Returns the totals of one booked order.
+    pub(super) fn of_order(order: &Order) -> Self {
+        let mut customer = Self { email: order.buyer.email.to_lowercase(), ..Self::default() };
+        customer.set_last_purchase(order);
+        customer.add_sums(&CustomerSums::of_orders([order]));
+        customer
+    }
+
+    pub(super) fn is_within(&self, venues: &[u32]) -> bool {
+        self.last_purchase.is_none_or(|(_at_ms, order)| venues.contains(&order.partition()))
+            && self.last_performance.is_none_or(|last| venues.contains(&last.partition()))
+    }
+
+    fn set_last_purchase(&mut self, order: &Order) {
+        self.last_purchase = Some((order.placed_at_ms, order.id));
+        self.last_performance = Some(order.performance);
+        self.name.clone_from(&order.buyer.name);
+    }
+
+    fn add_sums(&mut self, totals: &[CustomerSums]) {
+        for sums in totals.iter().filter(|sums| sums.purchases > 0) {
+            self.orders += u32::try_from(sums.purchases - sums.exchanges).unwrap_or(0);
+            self.tickets += u32::try_from(sums.tickets).unwrap_or(0);
+            self.net_spend.push((sums.currency, sums.net_spend));
+        }
+    }
+
+    pub(super) fn merge(&mut self, other: Self) {
         self.marketing = MarketingChoice::latest(self.marketing, other.marketing);
         self.orders = self.orders.saturating_add(other.orders);
         self.tickets = self.tickets.saturating_add(other.tickets);
@@ -202,10 +233,7 @@ impl IndexQuery for CustomerTotalsQuery {
     }
 
     fn is_trusted(answer: &Self::Answer, venues: &[u32]) -> bool {
-        answer.iter().all(|customer| {
-            customer.last_purchase.is_none_or(|(_at_ms, order)| venues.contains(&order.partition()))
-                && customer.last_performance.is_none_or(|last| venues.contains(&last.partition()))
-        })
+        answer.iter().all(|customer| customer.is_within(venues))
     }
 }
 
@@ -273,25 +301,39 @@ impl<'r> CustomerReader<'r> {
         let (mut totals, marketing) = self.index.customer_sums(&self.scopes, email)?;
         let mut customer = Customer { marketing, ..Customer::default() };
         if totals.iter().any(|sums| sums.purchases > 0) {
-            self.for_each_order(email, None, &mut |order| {
-                if is_purchase(&order, as_of_ms) {
-                    customer.last_purchase = Some((order.placed_at_ms, order.id));
-                    customer.last_performance = Some(order.performance);
-                    customer.name = order.buyer.name;
-                    return Ok(false);
-                }
-                for sums in &mut totals {
-                    sums.subtract(&order);
-                }
-                Ok(true)
-            })?;
+            let subtract = &mut |order: &Order| totals.iter_mut().for_each(|sums| sums.subtract(order));
+            if let Some(order) = self.last_purchase(email, as_of_ms, subtract)? {
+                customer.set_last_purchase(&order);
+            }
         }
-        for sums in totals.iter().filter(|sums| sums.purchases > 0) {
-            customer.orders += u32::try_from(sums.purchases - sums.exchanges).unwrap_or(0);
-            customer.tickets += u32::try_from(sums.tickets).unwrap_or(0);
-            customer.net_spend.push((sums.currency, sums.net_spend));
-        }
+        customer.add_sums(&totals);
         Ok(customer)
+    }
+
+    /// Returns the newest order of a lowercase e-mail address that was booked by `as_of_ms` and is no exchange, or else
+    /// its newest exchange. Passes the newer orders that were not booked by then to `on_unbooked`.
+    pub(super) fn last_purchase(
+        &self,
+        email: &str,
+        as_of_ms: u64,
+        on_unbooked: &mut dyn FnMut(&Order),
+    ) -> Result<Option<Order>, FatalError> {
+        let mut last = None;
+        if email.is_empty() {
+            return Ok(last);
+        }
+        self.for_each_order(email, None, &mut |order| {
+            if !is_purchase(&order, as_of_ms) {
+                on_unbooked(&order);
+                return Ok(true);
+            }
+            let is_exchange = order.replacement().is_some();
+            if !is_exchange || last.is_none() {
+                last = Some(order);
+            }
+            Ok(is_exchange)
+        })?;
+        Ok(last)
     }
 
     /// Passes the orders of a lowercase e-mail address to `on_order`, newest first, until it returns `false`.

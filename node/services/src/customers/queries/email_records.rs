@@ -71,7 +71,8 @@ impl AccountRecordsQuery {
         people: &[RecordPerson],
         found: &mut BTreeMap<u32, AccountRecords>,
     ) -> Result<(), FatalError> {
-        let customers = ledger.customers_with_email(venue, &self.old_email)?;
+        let sharing = ledger.customers_sharing(venue, &self.old_email)?;
+        let customers = sharing.as_deref().unwrap_or_default();
         if self.confirmed_until_ms.is_some() && !customers.is_empty() {
             found.entry(venue).or_default();
         }
@@ -85,8 +86,8 @@ impl AccountRecordsQuery {
                 continue;
             }
             let mut known = names.iter().filter(|(seller, _name)| *seller == person.seller);
-            let is_shared =
-                known.next().is_some_and(|first| known.any(|other| !is_same_text(first.1, other.1)));
+            let is_shared = sharing.is_none()
+                || known.next().is_some_and(|first| known.any(|other| !is_same_text(first.1, other.1)));
             let created_ms = order.map_or(0, |order| created_ms(&order));
             let is_guest = person.buyer.account.is_none()
                 && !is_shared

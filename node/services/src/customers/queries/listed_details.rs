@@ -1,7 +1,7 @@
 //! The contact details for the rows of the customer list.
 //!
-//! A row is an e-mail address, which several people can share. It has the name of the last purchase, so it gets that
-//! buyer's details: the purchase's venue identifies the person, and then all venues return their details.
+//! A person's row already has them. An e-mail address, which several people can share, has the name of the last purchase,
+//! so it gets that buyer's details: the purchase's venue identifies the person, and then all venues return their details.
 
 use marquee_cluster::queries::indexed::{Gaps, IndexQuery, Selection};
 use marquee_cluster::remote_query;
@@ -21,7 +21,7 @@ use super::people::PersonQuery;
 /// The data of a listed customer beside their totals.
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]
 pub struct ListedDetails {
-    /// The newest details of the last purchase's buyer.
+    /// The newest details of the row's person, or of the last purchase's buyer.
     pub contact: ContactDetails,
     /// The time, order and buyer's name of the latest grant of consent that is still stored. `None` below feature level 22.
     grant: Option<(u64, OrderId, String)>,
@@ -87,8 +87,7 @@ impl IndexQuery for ListedDetailsQuery {
             let records = person.map(|person| person.read_details(selection, index, state)).transpose()?;
             let mut grant = None;
             if let Some((choice, id)) = index.latest_choice(&reader.scopes, &email, true)? {
-                let name = reader.ledger.order(id)?.map(|order| order.buyer.name).unwrap_or_default();
-                grant = Some((choice.at_ms, id, name));
+                grant = Some((choice.at_ms, id, buyer_name(&reader.ledger, id)?));
             }
             all.push(ListedDetails { contact: records.unwrap_or_default().contact(), grant });
         }
@@ -112,8 +111,8 @@ pub(crate) async fn listed_details(
     if emails.is_empty() {
         return (Vec::new(), Gaps::default());
     }
-    let orders: Vec<Option<OrderId>> =
-        customers.iter().map(|customer| Some(customer.last_purchase?.1)).collect();
+    let to_identify = |row: &Customer| row.last_purchase.filter(|_last| row.person.is_none());
+    let orders: Vec<Option<OrderId>> = customers.iter().map(|row| Some(to_identify(row)?.1)).collect();
     let (groups, mut gaps) = replica.query_index(selection, BuyersQuery(orders)).await;
     let mut rows: Vec<(String, Option<PersonQuery>)> =
         emails.into_iter().map(|email| (email, None)).collect();
@@ -126,7 +125,9 @@ pub(crate) async fn listed_details(
     reachable.venues.retain(|venue| !gaps.unreachable.contains(venue));
     let (groups, more_gaps) = replica.query_index(&reachable, ListedDetailsQuery(rows)).await;
     gaps.merge(more_gaps);
-    let mut all = vec![ListedDetails::default(); customers.len()];
+    let contacts = customers.iter().map(|row| row.person.as_ref().map(|person| person.contact.clone()));
+    let mut all: Vec<ListedDetails> =
+        contacts.map(|contact| ListedDetails { contact: contact.unwrap_or_default(), grant: None }).collect();
     for group in groups {
         for (details, part) in all.iter_mut().zip(group) {
             details.contact.merge(&part.contact);
@@ -134,6 +135,15 @@ pub(crate) async fn listed_details(
         }
     }
     (all, gaps)
+}
+
+/// Returns the name of an order's buyer, as their customer record has it. An order can still have a name that a merge
+/// below feature level 23 has rejected.
+fn buyer_name(ledger: &Reader<'_>, order: OrderId) -> Result<String, FatalError> {
+    let Some(person) = ledger.record_person(CustomerRecord::Order(order))? else { return Ok(String::new()) };
+    let customer = person.customer.map(|id| ledger.customer(id)).transpose()?.flatten();
+    let own = customer.filter(|customer| customer.owns(&person.buyer) && !customer.name.is_empty());
+    Ok(own.map_or(person.buyer.name, |customer| customer.name))
 }
 
 /// If several customers share the e-mail address, a buyer with another name is none of them.

@@ -13,16 +13,12 @@ use marquee_ledger::customers::{Customer, CustomerRef, RecordPerson, is_same_tex
 use marquee_ledger::orders::order::Buyer;
 use marquee_ledger::packages::RenewalStatus;
 use marquee_ledger::store::read::Reader;
-use marquee_ledger::{CustomerId, FatalError, Order, OrganizationId, PackageId, RenewalId};
-use marquee_search::fold::fold;
+use marquee_ledger::{CustomerId, FatalError, Order, OrganizationId};
 use marquee_state::sales_index::SalesIndex;
-use marquee_state::sales_index::views::names::NameList;
-use marquee_state::sales_index::views::orders::split_recency;
-use marquee_state::sales_index::views::terms::term;
 use serde::{Deserialize, Serialize};
 
 use super::contacts::CustomerRecords;
-use super::customers::{CustomerReader, cursor_position};
+use super::customers::CustomerReader;
 
 /// Fetches all records of the person that one record leads to.
 #[derive(Debug, Clone, Serialize, Deserialize)]
@@ -46,6 +42,25 @@ impl PersonQuery {
     /// Selects the customer that a record belongs to, whoever has paid.
     pub fn of_record(ledger: &Reader<'_>, person: &RecordPerson) -> Result<Self, FatalError> {
         Self::new(ledger, person, ledger.customer_of(person)?)
+    }
+
+    /// Like [`of_record`](Self::of_record). If too many names share the e-mail address, the record is not shown with a
+    /// customer of another name, even while few of them have a customer record.
+    pub(super) fn of_page(state: &Snapshot, person: &RecordPerson) -> Result<Self, Failure> {
+        let ledger = state.ledger()?;
+        let mut customer = ledger.customer_of(person)?;
+        if person.customer.is_none()
+            && customer.as_ref().is_some_and(|to| !is_same_text(&to.name, &person.buyer.name))
+        {
+            let selection = Selection::new(person.seller, [person.record.partition()]);
+            let index = state.sales_index()?;
+            if CustomerReader::new(&selection, &index, state)?
+                .has_too_many_names(&selection, &person.buyer.email)?
+            {
+                customer = None;
+            }
+        }
+        Ok(Self::new(&ledger, person, customer)?)
     }
 
     /// Like [`of_record`](Self::of_record), but selects the payer of somebody else's order.
@@ -86,8 +101,9 @@ impl PersonQuery {
         let emails: Vec<String> = customer.emails().map(str::to_owned).collect();
         let mut is_shared = false;
         for email in &emails {
-            let users = ledger.customers_with_email(record.partition(), email)?;
-            is_shared |= users.iter().any(|other| other.seller == customer.seller && other.id != customer.id);
+            is_shared |= ledger.customers_sharing(record.partition(), email)?.is_none_or(|users| {
+                users.iter().any(|other| other.seller == customer.seller && other.id != customer.id)
+            });
         }
         let Customer { id, seller, name, email, language, .. } = customer;
         let buyer = Buyer { name, email, language, ..Buyer::default() };
@@ -146,10 +162,45 @@ impl PersonQuery {
         let reader = CustomerReader::new(selection, index, state)?;
         let mut found = self.read_customers(&reader.ledger, selection)?;
         for record in self.candidates(&reader, selection, &found)? {
-            if let Some(person) = person_with_copy(&reader.ledger, record)?
-                && self.has_record(&reader.ledger, &found, &person)?
-            {
+            let Some(person) = person_with_copy(&reader.ledger, record)? else { continue };
+            self.add_payer_details(&reader.ledger, &mut found, &person)?;
+            if person.customer.is_none() && self.has_record(&reader.ledger, &found, &person)? {
                 self.add_unlinked(&reader.ledger, &mut found, person)?;
+            }
+        }
+        Ok(found)
+    }
+
+    /// Returns the person's records, with an unsorted history. Of the reservations that store no customer's id, it
+    /// examines only those in `reservations`.
+    pub(super) fn read_records(
+        &self,
+        reader: &CustomerReader<'_>,
+        selection: &Selection,
+        reservations: Vec<CustomerRecord>,
+    ) -> Result<CustomerRecords, FatalError> {
+        let ledger = &reader.ledger;
+        let mut found = self.read_customers(ledger, selection)?;
+        for customer in found.customers.clone() {
+            for person in ledger.customer_records(customer.id)? {
+                found.add_entry(person.record, customer.contact.clone());
+                if !customer.owns(&person.buyer) {
+                    found.paid_by_others.push(person.record);
+                }
+                add_history(ledger, &mut found, person.record)?;
+            }
+        }
+        let mut candidates = self.candidates(reader, selection, &found)?;
+        candidates.extend(reservations);
+        for record in candidates {
+            let Some(person) = ledger.record_person(record)? else { continue };
+            self.add_payer_details(ledger, &mut found, &person)?;
+            if person.customer.is_none()
+                && (record.order().is_some() || record == self.record || is_of_seller(selection, &person))
+                && self.has_record(ledger, &found, &person)?
+            {
+                self.add_unlinked(ledger, &mut found, person)?;
+                add_history(ledger, &mut found, record)?;
             }
         }
         Ok(found)
@@ -164,7 +215,7 @@ impl PersonQuery {
         if let Some(customer) = customer {
             return Self::of_customer(ledger, customer, *record);
         }
-        let users = ledger.customers_with_email(record.partition(), &buyer.email)?;
+        let users = ledger.customers_sharing(record.partition(), &buyer.email)?;
         Ok(Self {
             record: *record,
             customer: None,
@@ -172,7 +223,7 @@ impl PersonQuery {
             buyer: buyer.clone(),
             is_others_record: false,
             emails: Vec::from_iter(Some(buyer.email.clone()).filter(|email| !email.is_empty())),
-            is_shared: users.iter().any(|other| Some(other.seller) == *seller),
+            is_shared: users.is_none_or(|users| users.iter().any(|other| Some(other.seller) == *seller)),
         })
     }
 
@@ -188,8 +239,8 @@ impl PersonQuery {
                 continue;
             }
             for email in &self.emails {
-                for customer in ledger.customers_with_email(*venue, email)? {
-                    if is_same_text(&customer.name, &self.buyer.name) && !customers.contains(&customer) {
+                for customer in ledger.customers_named(*venue, email, &self.buyer.name)? {
+                    if !customers.contains(&customer) {
                         customers.push(customer);
                     }
                 }
@@ -208,7 +259,7 @@ impl PersonQuery {
     ) -> Result<Vec<CustomerRecord>, FatalError> {
         let mut records = Vec::new();
         for email in self.all_emails(found) {
-            records.extend(reader.records_with_email(selection, &email)?);
+            records.extend(reader.records_of_person(selection, &email, &self.buyer.name)?);
         }
         if selection.venues.contains(&self.record.partition()) {
             if self.customer.is_none() && self.emails.is_empty() {
@@ -256,6 +307,23 @@ impl PersonQuery {
         Ok(has_email && (has_name || (!self.is_shared && copy.is_blank())))
     }
 
+    /// Adds the details that an order stores for the person, if they have paid it for a subscriber.
+    fn add_payer_details(
+        &self,
+        ledger: &Reader<'_>,
+        found: &mut CustomerRecords,
+        person: &RecordPerson,
+    ) -> Result<(), FatalError> {
+        let Buyer { name, email, .. } = &person.buyer;
+        if let Some(id) = person.record.order()
+            && is_same_text(name, &self.buyer.name)
+            && (email.is_empty() || self.all_emails(found).contains(&email.to_lowercase()))
+        {
+            found.add_entry(person.record, ledger.payer_details(id)?);
+        }
+        Ok(())
+    }
+
     fn add_unlinked(
         &self,
         ledger: &Reader<'_>,
@@ -291,65 +359,19 @@ impl IndexQuery for PersonQuery {
         state: &Snapshot,
     ) -> Result<CustomerRecords, Failure> {
         let reader = CustomerReader::new(selection, index, state)?;
-        let ledger = &reader.ledger;
-        let mut found = self.read_customers(ledger, selection)?;
-        for customer in found.customers.clone() {
-            for person in ledger.customer_records(customer.id)? {
-                found.add_entry(person.record, customer.contact.clone());
-                if !customer.owns(&person.buyer) {
-                    found.paid_by_others.push(person.record);
-                }
-                add_history(ledger, &mut found, person.record)?;
-            }
-        }
-        let mut candidates = self.candidates(&reader, selection, &found)?;
+        let mut reservations = Vec::new();
         for hold in index.reserved_holds(&selection.venues)? {
-            let record = ledger.hold(hold)?.map(|held| CustomerRecord::Reservation(held.performance, hold));
-            candidates.extend(record.filter(|record| *record != self.record));
+            let record =
+                reader.ledger.hold(hold)?.map(|held| CustomerRecord::Reservation(held.performance, hold));
+            reservations.extend(record.filter(|record| *record != self.record));
         }
-        for record in candidates {
-            if let Some(person) = ledger.record_person(record)?
-                && person.customer.is_none()
-                && (record.order().is_some() || record == self.record || is_of_seller(selection, &person))
-                && self.has_record(ledger, &found, &person)?
-            {
-                self.add_unlinked(ledger, &mut found, person)?;
-                add_history(ledger, &mut found, record)?;
-            }
-        }
+        let mut found = self.read_records(&reader, selection, reservations)?;
         found.sort_orders();
         Ok(found)
     }
 
     fn is_trusted(answer: &CustomerRecords, venues: &[u32]) -> bool {
         answer.is_within(venues)
-    }
-}
-
-impl CustomerReader<'_> {
-    /// Returns the selected orders, newest first, and then the open renewals that the index has under an e-mail address.
-    /// They include those of e-mail addresses that differ only in accents or punctuation.
-    pub(crate) fn records_with_email(
-        &self,
-        selection: &Selection,
-        email: &str,
-    ) -> Result<Vec<CustomerRecord>, FatalError> {
-        let mut records = Vec::new();
-        self.index.for_each_order_of_buyer(&self.scopes, email, &cursor_position(None), &mut |position| {
-            records.push(CustomerRecord::Order(split_recency(&position).1));
-            Ok(true)
-        })?;
-        let prefix = [term(&fold(email)), vec![0]].concat();
-        for venue in &selection.venues {
-            for posting in self.index.names(NameList::Subscribers(*venue), &prefix, usize::MAX)? {
-                if let Some(package) = self.ledger.package(PackageId(posting.parent))?
-                    && selection.seller.is_none_or(|seller| seller == package.seller)
-                {
-                    records.push(CustomerRecord::Renewal(package.id, RenewalId(posting.id)));
-                }
-            }
-        }
-        Ok(records)
     }
 }
 
@@ -363,14 +385,26 @@ pub(crate) fn person_with_copy(
     {
         return Ok(None);
     }
-    Ok(ledger.record_person(record)?.filter(|person| person.copy != ContactDetails::default()))
+    let Some(mut person) = ledger.record_person(record)? else { return Ok(None) };
+    if let Some(id) = record.order() {
+        person.copy.merge(&ledger.payer_details(id)?);
+    }
+    Ok((person.copy != ContactDetails::default()).then_some(person))
 }
 
 /// Removes the link from an order that somebody paid for another customer.
 fn as_buyer(ledger: &Reader<'_>, person: &RecordPerson) -> Result<RecordPerson, FatalError> {
     let mut person = person.clone();
-    if person.customer.is_some() && ledger.customer_of(&person)?.is_some_and(|to| !to.owns(&person.buyer)) {
+    let Some(customer) = person.customer.map(|id| ledger.customer(id)).transpose()?.flatten() else {
+        return Ok(person);
+    };
+    let details = person.record.order().map(|id| ledger.payer_details(id)).transpose()?.unwrap_or_default();
+    // Only the details show that a buyer without an e-mail address is another person.
+    if !customer.owns(&person.buyer)
+        || (!details.is_blank() && !is_same_text(&customer.name, &person.buyer.name))
+    {
         person.customer = None;
+        person.copy = details;
     }
     Ok(person)
 }

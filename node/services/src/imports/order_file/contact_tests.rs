@@ -1,3 +1,4 @@
+use marquee_formats::import::EncodingHints;
 use marquee_ledger::customers::contact::ContactInput;
 
 use super::decision_tests::{interactive, read_subscribers};
@@ -6,7 +7,7 @@ use super::*;
 /// Returns the details of a file's first row, and the texts of its notes.
 fn read_row(text: &str, country: &str, chosen: &[(&str, &str)]) -> (ContactInput, String) {
     let chosen = chosen.iter().map(|(field, column)| ((*field).to_owned(), (*column).to_owned())).collect();
-    let table = Table::<Field>::open(text.as_bytes(), None, &chosen).unwrap();
+    let table = Table::<Field>::open(text.as_bytes(), EncodingHints::default(), &chosen).unwrap();
     let mut file = OrderFile::default();
     let contact = file.read_contact(&table.rows().next().unwrap(), country);
     (contact, file.notes.into_iter().map(|note| note.detail).collect())

@@ -1,3 +1,4 @@
+use marquee_formats::import::EncodingHints;
 use marquee_ledger::command::SeatOrArea::{self, Area, Seat};
 use marquee_ledger::customers::contact::ContactInput;
 use marquee_ledger::packages::{PackagePrice, Subscriber};
@@ -30,7 +31,7 @@ fn undecided(file: &OrderFile) -> Vec<&str> {
 /// Returns the places of each row, or `None` if it is not imported.
 fn expand(map: &SeatMap, rows: &str, options: &ReadOptions) -> Vec<Option<Vec<SeatOrArea>>> {
     let text = format!("row|seat|quantity\n{rows}");
-    let table = Table::<Field>::open(text.as_bytes(), None, &BTreeMap::new()).unwrap();
+    let table = Table::<Field>::open(text.as_bytes(), EncodingHints::default(), &BTreeMap::new()).unwrap();
     let finder = SeatFinder::new(map);
     let mut list = ValueList::new(options);
     let expanded = table.rows().map(|row| {

@@ -27,7 +27,7 @@ pub(crate) mod values;
 use std::collections::{BTreeMap, BTreeSet};
 
 use marquee_cluster::replica::Replica;
-use marquee_formats::import::Encoding;
+use marquee_formats::import::{Encoding, EncodingHints};
 use marquee_state::organizations::Grant;
 
 use self::columns::{Columns, Field, SheetField};
@@ -112,7 +112,8 @@ pub fn read(
     replica: &Replica,
     grant: &Grant,
 ) -> Result<OrderFile, String> {
-    let table = Table::<Field>::open(bytes, options.encoding, &options.buyer_columns())?;
+    let country = replica.catalog_cache().read().seller_country(grant.organization);
+    let table = Table::<Field>::open(bytes, options.encoding_hints(&country), &options.buyer_columns())?;
     let mut file = OrderFile::new(&table, options);
     file.inspect(&table, FIELD_NAMES, &[Field::Barcode]);
     for (field, detail) in missing_columns(&table.columns, options) {
@@ -130,6 +131,10 @@ pub fn read(
 }
 
 impl ReadOptions {
+    pub(crate) const fn encoding_hints<'a>(&self, country: &'a str) -> EncodingHints<'a> {
+        EncodingHints { chosen: self.encoding, country }
+    }
+
     /// Returns the chosen columns, and unmaps the other fields that these options must not detect.
     fn buyer_columns(&self) -> BTreeMap<String, String> {
         let undetected: &[Field] =

@@ -107,7 +107,8 @@ pub fn read_with_options(
     series: &str,
     prices: &[PackagePrice],
 ) -> Result<(Vec<(usize, Subscriber)>, OrderFile), String> {
-    let table = Table::<Field>::open(bytes, options.encoding, &options.buyer_columns())?;
+    let table =
+        Table::<Field>::open(bytes, options.encoding_hints(&options.country), &options.buyer_columns())?;
     let mut file = OrderFile::new(&table, options);
     file.lists_all_undecided = !options.is_interactive;
     file.inspect(&table, FIELD_NAMES, &[]);

@@ -7,7 +7,7 @@ use std::path::Path;
 use csv::StringRecord;
 use flate2::bufread::MultiGzDecoder;
 use marquee_formats::import::source::ZIP_SIGNATURE;
-use marquee_formats::import::{Encoding, SourceFile};
+use marquee_formats::import::{Encoding, EncodingHints, SourceFile};
 use marquee_formats::table::{
     HeaderRule, TableReader, header_candidates, is_blank, is_totals_word, starts_with_totals_word,
 };
@@ -28,6 +28,8 @@ const WORKBOOK: TableKind = TableKind {
     unpacked_bytes_max: 400 << 20,
 };
 const GZIP_SIGNATURE: &[u8] = b"\x1f\x8b";
+/// The byte order marks of UTF-8 and UTF-16. They override a chosen encoding.
+const BYTE_ORDER_MARKS: [&[u8]; 3] = [b"\xef\xbb\xbf", b"\xff\xfe", b"\xfe\xff"];
 /// Cells that mean "the same as above". With a capital letter, Ditto is a surname.
 const DITTO_MARKS: [&str; 9] = ["\"", "''", "”", "“", "„", "〃", "-\"-", "ditto", "dito"];
 
@@ -48,7 +50,7 @@ pub(crate) struct Row<'t, F: 'static = Field> {
 impl<F: SheetField> Table<F> {
     pub(crate) fn open(
         bytes: &[u8],
-        encoding: Option<Encoding>,
+        encoding: EncodingHints<'_>,
         chosen: &BTreeMap<String, String>,
     ) -> Result<Self, String> {
         let workbook::Table { csv, notes } = decode::<F>(bytes, encoding)?;
@@ -151,7 +153,7 @@ fn replace_ditto_marks(record: &StringRecord, above: &StringRecord) -> StringRec
     cells.collect()
 }
 
-fn decode<F: SheetField>(bytes: &[u8], encoding: Option<Encoding>) -> Result<workbook::Table, String> {
+fn decode<F: SheetField>(bytes: &[u8], encoding: EncodingHints<'_>) -> Result<workbook::Table, String> {
     let mut unpacked = Vec::new();
     let bytes = if bytes.starts_with(GZIP_SIGNATURE) {
         let mut decoder = MultiGzDecoder::new(bytes).take(TEXT_BYTES_MAX as u64 + 1);
@@ -172,6 +174,12 @@ fn decode<F: SheetField>(bytes: &[u8], encoding: Option<Encoding>) -> Result<wor
     }
     let (source, guess) =
         SourceFile::decode(Path::new("the file"), bytes, encoding).map_err(|error| error.to_string())?;
+    if encoding.chosen == "utf-8".parse::<Encoding>().ok()
+        && !BYTE_ORDER_MARKS.iter().any(|mark| bytes.starts_with(mark))
+        && str::from_utf8(bytes).is_err()
+    {
+        return Err("the file is not UTF-8: choose another encoding, such as windows-1252".to_owned());
+    }
     let note = guess.map(|guess| (1, format!("the file is not UTF-8 and was read as {guess}")));
     Ok(workbook::Table { csv: source.text, notes: note.into_iter().collect() })
 }
@@ -194,5 +202,14 @@ mod tests {
     fn only_a_sheet_of_tickets_is_wanted() {
         assert!((WORKBOOK.has_header_row)("Order code,Status,Ticket secret\n"));
         assert!(!(WORKBOOK.has_header_row)("Order code,Status,Email\n"));
+    }
+
+    #[test]
+    fn a_file_is_rejected_if_it_is_not_the_chosen_utf_8() {
+        let hints = EncodingHints { chosen: "UTF-8".parse::<Encoding>().ok(), country: "" };
+        let error = decode::<Field>(b"price\n\xa318.00\n", hints).err().unwrap();
+        assert!(error.contains("not UTF-8"), "{error}");
+        assert!(decode::<Field>("price\n£18.00\n".as_bytes(), hints).is_ok());
+        assert!(decode::<Field>(b"\xff\xfe\xa3\x00", hints).is_ok());
     }
 }

@@ -2,6 +2,7 @@ use std::io::Write;
 
 use flate2::Compression;
 use flate2::write::GzEncoder;
+use marquee_formats::import::EncodingHints;
 use marquee_ledger::command::SeatOrArea::{self, Area, Seat};
 use marquee_state::catalog::example::small_map;
 
@@ -11,7 +12,7 @@ use super::values::Status::{self, CheckedIn, Paid, Void};
 use super::*;
 
 fn open(file: impl AsRef<[u8]>) -> Table {
-    Table::open(file.as_ref(), None, &BTreeMap::new()).unwrap()
+    Table::open(file.as_ref(), EncodingHints::default(), &BTreeMap::new()).unwrap()
 }
 
 fn status_of(row: &Row<'_>) -> Option<Status> {
@@ -141,7 +142,9 @@ fn rounded_barcodes_are_errors_on_their_lines() {
 fn chosen_columns_replace_detected_ones() {
     let barcode = |field: &str, column: &str| {
         let chosen = BTreeMap::from([(field.to_owned(), column.to_owned())]);
-        let table = Table::<Field>::open(b"Spring\nbarcode,Key,Key\na,b,c\n", None, &chosen).ok()?;
+        let table =
+            Table::<Field>::open(b"Spring\nbarcode,Key,Key\na,b,c\n", EncodingHints::default(), &chosen)
+                .ok()?;
         table.rows().next().map(|row| row.get(Field::Barcode).to_owned())
     };
     assert_eq!([" KEY", "Key (3)", ""].map(|column| barcode("barcode", column).unwrap()), ["b", "c", ""]);
@@ -162,7 +165,8 @@ fn seats_and_areas_are_found_by_their_labels() {
 
 #[test]
 fn oversized_files_are_rejected() {
-    let error = |file: &[u8]| Table::<Field>::open(file, None, &BTreeMap::new()).err().unwrap();
+    let error =
+        |file: &[u8]| Table::<Field>::open(file, EncodingHints::default(), &BTreeMap::new()).err().unwrap();
     assert!(error(&gzip(&vec![b'a'; 1 << 20]).repeat(41)).contains("40 MiB"));
     assert!(error(format!("order\n{}", "1\n".repeat(ROWS_MAX + 1)).as_bytes()).contains("150000 rows"));
 }

@@ -59,7 +59,7 @@ fn allowance(replica: &Replica, seller: OrganizationId) -> u64 {
     catalog.organizations().supplement(seller).controls.imported_emails_max.unwrap_or(configured)
 }
 
-fn venues(replica: &Replica, seller: OrganizationId) -> BTreeSet<u32> {
+pub(super) fn venues(replica: &Replica, seller: OrganizationId) -> BTreeSet<u32> {
     replica.catalog_cache().read().venues_played_by(seller).map(VenueId::partition).collect()
 }
 

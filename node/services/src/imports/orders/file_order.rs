@@ -1,10 +1,13 @@
 //! An order of an uploaded file, and the result of each of its rows.
 
+use marquee_ledger::customers::contact::ContactInput;
 use marquee_ledger::ids::ImportId;
 use marquee_ledger::imports::{ImportedOrder, RowVerdict};
+use marquee_ledger::orders::order::Buyer;
 use marquee_ledger::{Currency, PerformanceId};
 
 use super::customers::ImportedPerson;
+use crate::privacy::erased_people::ErasedPeople;
 
 /// The rows of a file that share a performance and a reference.
 ///
@@ -20,6 +23,7 @@ pub struct FileOrder {
     pub(super) submitted_in: Option<ImportId>,
     pub(super) exceeds_email_quota: bool,
     pub(super) exceeds_allowance: bool,
+    pub(super) has_erased_buyer: bool,
 }
 
 #[derive(Debug)]
@@ -52,6 +56,7 @@ impl FileOrder {
             submitted_in: None,
             exceeds_email_quota: false,
             exceeds_allowance: false,
+            has_erased_buyer: false,
         }
     }
 
@@ -79,6 +84,17 @@ impl FileOrder {
         if let Some(order) = &mut self.order {
             order.buyer.email.clear();
             self.exceeds_allowance = true;
+        }
+    }
+
+    pub(super) fn remove_erased_buyer(&mut self, erased: &ErasedPeople) {
+        if let Some(order) = &mut self.order
+            && erased.contains(&order.buyer, &order.contact, order.placed_at_ms)
+        {
+            order.buyer = Buyer::default();
+            order.contact = ContactInput::default();
+            order.has_consent = false;
+            self.has_erased_buyer = true;
         }
     }
 

@@ -35,12 +35,15 @@ pub use self::unlisted::UnlistedTickets;
 use crate::context::quotas::{IMPORT_EMAILS_PER_SELLER, Quotas};
 use crate::imports::queries::ImportPreviewQuery;
 use crate::organizations::suspension;
+use crate::privacy::erased_people::ErasedPeople;
 use crate::sales::SalesError;
 use crate::sales::input::validate_line;
 use crate::{Problem, RequestContext, kinds};
 
 /// A preview query ends after this many rows, or at the first new performance after a quarter of them.
 const PREVIEW_ROWS: usize = 10_000;
+/// The number of buyers that are compared with the erased people before other tasks get a turn.
+const BUYERS_PER_TURN: usize = 1_000;
 const NAME_CHARS_MAX: usize = 100;
 
 /// The options of [`import_orders`].
@@ -89,6 +92,7 @@ pub async fn import_orders(
 ) -> Result<ImportProgress, Problem> {
     let options = ImportOptions { name: validate_line(&options.name, "name", NAME_CHARS_MAX)?, ..options };
     authorize(context, seller, orders)?;
+    remove_erased_buyers(context.replica(), seller, orders).await?;
     let mut report = report;
     let mut unlisted = None;
     if needs_preview(context, seller, orders, &options).await? {
@@ -164,6 +168,22 @@ fn authorize(context: &RequestContext, seller: OrganizationId, orders: &[FileOrd
         if suspension::is_suspended(&context.replica().catalog_cache().read(), id) {
             return Err(SalesError::Suspended.into());
         }
+    }
+    Ok(())
+}
+
+/// Runs in every call, because somebody may be erased between two calls.
+async fn remove_erased_buyers(
+    replica: &Replica,
+    seller: OrganizationId,
+    orders: &mut [FileOrder],
+) -> Result<(), Problem> {
+    let erased = ErasedPeople::fetch(replica, seller).await?;
+    for chunk in orders.chunks_mut(BUYERS_PER_TURN) {
+        for entry in chunk {
+            entry.remove_erased_buyer(&erased);
+        }
+        tokio::task::yield_now().await;
     }
     Ok(())
 }

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use marquee_ledger::customers::MAX_SHARING;
 use marquee_ledger::customers::contact::{ContactInput, MAX_NOTE_CHARS, MAX_PHONE_CHARS};
 use marquee_ledger::orders::order::Buyer;
 use marquee_search::fold::fold;
@@ -10,15 +11,22 @@ use marquee_state::sales_index::views::phones::share_phone_number;
 
 /// Separates the numbers in a customer's phone field.
 const PHONE_SEPARATOR: &str = ", ";
-/// A row is compared with only this many namesakes, which bounds the work for a name such as "Walk-up".
-const NAMESAKES_MAX: usize = 100;
 
 /// The people of a file, with their details so far. A person is an index that [`Self::find`] returns.
 #[derive(Debug, Default)]
 pub struct People {
     details: Vec<ContactInput>,
-    /// By e-mail address, name and scope. The person who was found last comes last.
-    namesakes: BTreeMap<[String; 3], Vec<usize>>,
+    /// By e-mail address, name and scope.
+    namesakes: BTreeMap<[String; 3], Namesakes>,
+}
+
+/// A row is compared with only a few namesakes, which bounds the work for a name such as "Walk-up".
+#[derive(Debug, Default)]
+struct Namesakes {
+    /// At most [`MAX_SHARING`]. The person who was found last comes last.
+    recent: Vec<usize>,
+    /// Everybody, by the phone number and postal address of each of their rows.
+    by_details: BTreeMap<[Option<String>; 2], usize>,
 }
 
 impl People {
@@ -27,17 +35,20 @@ impl People {
     pub fn find(&mut self, buyer: &Buyer, scope: &str, contact: &ContactInput) -> usize {
         let name = buyer.name.split_whitespace().collect::<Vec<_>>().join(" ");
         let key = [buyer.email.to_lowercase(), name.to_lowercase(), scope.to_owned()];
-        let namesakes = self.namesakes.entry(key).or_default();
-        let position =
-            namesakes.iter().rposition(|person| !contradicts(buyer, &self.details[*person], contact));
-        let person = position.map_or(self.details.len(), |position| namesakes.remove(position));
-        if person == self.details.len() {
+        let Namesakes { recent, by_details } = self.namesakes.entry(key).or_default();
+        let exact = [contact.phone.clone(), contact.address.clone()];
+        let mut candidates = recent.iter().rev().chain(by_details.get(&exact)).copied();
+        let known = candidates.find(|person| !contradicts(buyer, &self.details[*person], contact));
+        let person = known.unwrap_or(self.details.len());
+        if known.is_none() {
             self.details.push(ContactInput::default());
         }
-        if namesakes.len() == NAMESAKES_MAX {
-            namesakes.remove(0);
+        recent.retain(|other| *other != person);
+        if recent.len() == MAX_SHARING {
+            recent.remove(0);
         }
-        namesakes.push(person);
+        recent.push(person);
+        by_details.insert(exact, person);
         person
     }
 

@@ -1,6 +1,6 @@
 //! The totals and errors of an import.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use marquee_ledger::Currency;
 use marquee_ledger::imports::RowVerdict;
@@ -8,6 +8,7 @@ use serde::Serialize;
 use utoipa::ToSchema;
 
 use super::FileOrder;
+use crate::imports::order_file::ImportSample;
 use crate::problem::FieldError;
 use crate::{Problem, kinds};
 
@@ -38,6 +39,8 @@ pub struct ImportReport {
     pub amounts: BTreeMap<Currency, i64>,
     /// The number of errors, which is at most one for each row below the header.
     pub error_count: usize,
+    /// The lines of erased people: each row of their orders, and the first row of a subscriber.
+    pub erased_lines: BTreeSet<usize>,
     /// The first errors, by line and field.
     errors: BTreeMap<(usize, &'static str), String>,
     notes: Vec<FieldError>,
@@ -70,6 +73,13 @@ impl ImportReport {
         &self.notes
     }
 
+    /// Removes the rows of erased people from a sample, because they are not imported as it shows them.
+    #[must_use]
+    pub fn without_erased_people(&self, mut sample: Vec<ImportSample>) -> Vec<ImportSample> {
+        sample.retain(|row| !self.erased_lines.contains(&row.line));
+        sample
+    }
+
     /// Returns the problem that rejects a file for its errors.
     #[must_use]
     pub fn into_problem(self) -> Problem {
@@ -90,6 +100,9 @@ impl ImportReport {
 
     pub(super) fn with_verdicts(mut self, orders: &[FileOrder]) -> Self {
         for entry in orders {
+            if entry.has_erased_buyer {
+                self.erased_lines.extend(entry.rows.iter().map(|row| row.line));
+            }
             for row in &entry.rows {
                 if let Err((field, detail)) = self.count(row.verdict, entry.submitted_in.is_some()) {
                     self.add_error(row.line, field, detail.to_owned());

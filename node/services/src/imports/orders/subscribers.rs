@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use marquee_cluster::queries::indexed::Selection;
 use marquee_cluster::replica::Replica;
 use marquee_compile_once::compile_once;
 use marquee_ledger::PackageId;
@@ -14,6 +15,7 @@ use super::customers::{ImportedPerson, join_customer_details};
 use super::{ImportOptions, ImportReport, PREVIEW_ROWS, allowance};
 use crate::context::quotas::Quotas;
 use crate::imports::queries::ImportedSubscribersQuery;
+use crate::privacy::erased_people::ErasedPeople;
 use crate::{Problem, RequestContext, kinds, packages};
 
 /// Previews or imports subscribers, each with their line number. `report` has the errors from reading the file, and is
@@ -54,6 +56,9 @@ pub async fn import_subscriber_file(
     let mut new = Vec::new();
     let mut ids = BTreeSet::new();
     let imported = find_imported(context.replica(), id, &subscribers).await?;
+    let erased = ErasedPeople::fetch(context.replica(), package.seller).await?;
+    let venues = allowance::venues(context.replica(), package.seller);
+    let mut selection = Selection::new(Some(package.seller), venues);
     for ((line, mut subscriber), is_imported) in subscribers.into_iter().zip(imported) {
         if let Err(refusal) = subscriber.check() {
             report.add_error(line, "name", refusal.to_string());
@@ -62,6 +67,11 @@ pub async fn import_subscriber_file(
             report.add_error(line, "name", detail.to_owned());
         } else if is_imported {
             report.tickets.imported += 1;
+        } else if erased.contains(&subscriber.buyer, &subscriber.contact, None)
+            && !erased.has_returned(context.replica(), &mut selection, &subscriber).await
+        {
+            report.tickets.skipped += 1;
+            report.erased_lines.insert(line);
         } else if subscriber.seats.iter().any(|seat| kept.contains(&seat.0)) {
             let detail = "one of this subscriber's seats belongs to another renewal: release that first, or correct its \
                 customer's name and e-mail address";

@@ -20,7 +20,8 @@ pub(super) const ONE_TYPO: u32 = INEXACT + EDIT;
 pub(crate) const UNMATCHED: u32 = 3 * EDIT;
 const WORDS_MAX: usize = 6;
 const WORD_CHARS_MAX: usize = 32;
-const HONORIFICS: [&str; 12] =
+/// Forms of address, folded. The stored hashes of erased people depend on this list.
+pub(crate) const HONORIFICS: [&str; 12] =
     ["mr", "mrs", "ms", "miss", "mx", "dr", "prof", "herr", "frau", "sr", "sra", "senora"];
 
 pub(crate) struct NameScorer {

@@ -299,7 +299,11 @@ pub(super) const ALL: &[HelpArticle] = &[
             address: "/help/account",
         },
         title: "help-account",
-        paragraphs: &[link("help-account-words", "/account"), link("help-account-change", "/account")],
+        paragraphs: &[
+            link("help-account-words", "/account"),
+            link("help-account-guest", "/personal-data").needing_mail(),
+            link("help-account-change", "/account"),
+        ],
         keywords: "keywords-account",
     },
     HelpArticle {

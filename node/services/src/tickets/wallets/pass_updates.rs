@@ -6,6 +6,9 @@
 //! `recheck`. A ticket's code includes the start time, so rescheduling changes every pass, at Google too.
 //!
 //! A series pass is registered under its first performance, and moves on to the next one at a `recheck`.
+//!
+//! Google stores a pass for good, and no erasure reaches it without a registration. It therefore loses its attendee's
+//! name before the registration ends.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -207,12 +210,13 @@ impl UpdateRound<'_> {
             )?;
             let Some(last) = page.last() else { return Ok(is_done) };
             after = Some(last.key.clone());
-            let (ended, page): (Vec<_>, Vec<_>) =
-                page.into_iter().partition(|known| is_over && !known.key.pass.is_for_subscription());
+            let (ended, page): (Vec<_>, Vec<_>) = page.into_iter().partition(|known| {
+                is_over && !known.key.pass.is_for_subscription() && !self.is_at_google(known)
+            });
             self.submit_unless_empty(Command::Unregister, ended.into_iter().map(|known| known.key).collect())
                 .await?;
             let (google, apple): (Vec<_>, Vec<_>) = self
-                .revise_outdated_passes(page)
+                .revise_outdated_passes(page, is_over)
                 .await?
                 .into_iter()
                 .partition(|update| update.registration.key.device == Device::Google);
@@ -222,9 +226,17 @@ impl UpdateRound<'_> {
         }
     }
 
+    fn is_at_google(&self, registration: &Registration) -> bool {
+        registration.key.device == Device::Google && self.providers.google.is_some()
+    }
+
     /// Returns the passes that need an update. Their new revision is committed first, because a notified
-    /// phone requests it immediately. Unregisters the passes of series that have ended.
-    async fn revise_outdated_passes(&self, page: Vec<Registration>) -> Result<Vec<PassUpdate>, Failure> {
+    /// phone requests it immediately. Unregisters the passes that have ended and are up to date.
+    async fn revise_outdated_passes(
+        &self,
+        page: Vec<Registration>,
+        is_over: bool,
+    ) -> Result<Vec<PassUpdate>, Failure> {
         let ids: BTreeSet<_> = page.iter().map(|known| known.key.pass.ticket.order()).collect();
         let ids = Vec::from_iter(ids);
         let records = RemoteRecords::fetch(self.replica, &ids).await?;
@@ -236,11 +248,20 @@ impl UpdateRound<'_> {
             timestamp_from_ms(self.replica.now_ms().saturating_sub(REGISTRATION_RETENTION_MS));
         for registration in page {
             let id = &registration.key.pass;
-            let Some(order) = orders.iter().find(|order| order.id == id.ticket.order()) else { continue };
-            let Some(pass) = self.composer.pass_with_records(order, &records, id)? else { continue };
+            let is_over = is_over && !id.is_for_subscription();
+            let order = orders.iter().find(|order| order.id == id.ticket.order());
+            let pass = order.map(|order| self.composer.pass_with_records(order, &records, id)).transpose()?;
+            let Some(mut pass) = pass.flatten() else {
+                ended.extend(is_over.then_some(registration.key));
+                continue;
+            };
+            let has_ended = is_over || pass.occasion.expires_at.timestamp() < retained_from;
+            if has_ended && self.is_at_google(&registration) {
+                pass.attendee = None;
+            }
             // A void series pass has the expiry of its first performance, so phones must learn of it first.
             let is_current = registration.is_settled && registration.fingerprint == Some(pass.fingerprint());
-            if is_current && pass.occasion.expires_at.timestamp() < retained_from {
+            if is_current && has_ended {
                 ended.push(registration.key);
                 continue;
             }

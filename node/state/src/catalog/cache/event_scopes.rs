@@ -211,6 +211,14 @@ impl CatalogIndex {
         pairs.map(|((_, venue), _events)| *venue)
     }
 
+    /// Returns the country of the venues that a seller owns or plays at. It is empty if they have none, or several.
+    #[must_use]
+    pub fn seller_country(&self, seller: OrganizationId) -> String {
+        let played = self.venues_played_by(seller).filter_map(|id| self.venue(id));
+        let mut countries = self.organization_venues(seller).chain(played).map(|venue| &venue.facts.country);
+        countries.next().filter(|first| countries.all(|other| other == *first)).cloned().unwrap_or_default()
+    }
+
     /// Iterates over all pairs of an organization and a venue where it has past or upcoming performances.
     pub fn sellers_and_venues(&self) -> impl Iterator<Item = (OrganizationId, VenueId)> {
         self.scopes.seller_venues.keys().copied()

@@ -129,6 +129,8 @@ pub(super) fn entries(row: &SourceRow, counterpart: Option<&SourceRow>, sale: Op
         (SourceRow::OrderSupplement(order, supplement), sale) => {
             let phone = &supplement.contact.phone.text;
             phones::post(&mut entries, View::OrderPhones, order.partition(), [order.0, 0], phone);
+            let payers = &supplement.payer_contact.phone.text;
+            phones::post(&mut entries, View::OrderPhones, order.partition(), [order.0, 0], payers);
             door_lists::add_supplement(&mut entries, *order, supplement);
             if let Some(sale) = sale {
                 terms::post_attendees(&mut entries, *order, &supplement.attendees, sale.scope);

@@ -97,6 +97,15 @@ pub fn share_phone_number(first: &str, second: &str) -> bool {
         .any(|one| others.iter().any(|other| is_same_number(one.as_bytes(), other.as_bytes())))
 }
 
+/// Returns the last digits of each phone number in a text, which are the same in any notation.
+#[must_use]
+pub fn phone_endings(text: &str) -> Vec<String> {
+    phone_numbers(text)
+        .iter()
+        .map(|number| String::from_utf8_lossy(last_digits(number)).into_owned())
+        .collect()
+}
+
 pub(super) fn post_answers(entries: &mut Entries, order: &Order) {
     for answered in order.details.iter().flat_map(|details| &details.answers) {
         let ids = [order.id.0, order.performance.0];

@@ -11,6 +11,8 @@
 //! | term, 0, [`Recency`], the person's number | performance, folded name, line feed, folded e-mail address |
 //! | term, 0, 0, a [customer's key](super::customers) | the customer's sums |
 
+use std::collections::BTreeSet;
+
 use marquee_ledger::tickets::attendees::Attendees;
 use marquee_ledger::{FatalError, Order, OrderId, PerformanceId};
 use marquee_search::fold::fold;
@@ -181,6 +183,35 @@ impl SalesIndex {
         after: &Recency,
         on_order: &mut dyn FnMut(Recency) -> Result<bool, FatalError>,
     ) -> Result<(), FatalError> {
+        self.for_each_row_of_buyer(scopes, email, after, &mut |row| on_order(Posting::order_of(row)?))
+    }
+
+    /// Returns up to `limit` distinct folded names of the buyers that
+    /// [`for_each_order_of_buyer`](Self::for_each_order_of_buyer) finds. It reads no orders.
+    ///
+    /// # Errors
+    /// Fails on a storage error or a corrupt row.
+    pub fn buyer_names(
+        &self,
+        scopes: &[Scope],
+        email: &str,
+        limit: usize,
+    ) -> Result<BTreeSet<String>, FatalError> {
+        let mut names = BTreeSet::new();
+        self.for_each_row_of_buyer(scopes, email, &Recency::default(), &mut |row| {
+            names.insert(Person::decode(row.value())?.1.name);
+            Ok(names.len() < limit)
+        })?;
+        Ok(names)
+    }
+
+    fn for_each_row_of_buyer(
+        &self,
+        scopes: &[Scope],
+        email: &str,
+        after: &Recency,
+        on_row: &mut dyn FnMut(&IndexRow) -> Result<bool, FatalError>,
+    ) -> Result<(), FatalError> {
         let email = fold(email);
         let joined = join_words(&email);
         let prefix = [term(&email), vec![0]].concat();
@@ -197,7 +228,7 @@ impl SalesIndex {
             let is_buyer = matches!(row.key(), [.., 0, 0])
                 && (joined.len() < TERM_BYTES_MAX
                     || join_words(&Posting::decode(&row)?.person.email) == joined);
-            if is_buyer && !on_order(bytes_at(row.key(), prefix.len())?)? {
+            if is_buyer && !on_row(&row)? {
                 break;
             }
         }

@@ -1,4 +1,4 @@
-//! Data of an earlier feature level is raised to the current one, and then sells, refunds and exchanges.
+//! Data of an earlier feature level is raised to the oldest served one, and then sells, refunds and exchanges.
 
 use std::net::SocketAddr;
 use std::time::Duration;
@@ -98,10 +98,10 @@ fn unpack_level_21(story: &str) -> Recording {
     Recording::unpack(&Recording::directory().join(FORMAT_OF_LEVEL_21), story)
 }
 
-async fn wait_for_latest_level(node: &RecoveredNode, group: GroupId) {
+async fn wait_for_served_level(node: &RecoveredNode, group: GroupId) {
     let replica = node.replica(group).await;
     let raised = async {
-        while replica.group().level() < levels::LATEST {
+        while replica.group().level() < levels::OLDEST_SERVED {
             tokio::time::sleep(Duration::from_millis(20)).await;
         }
     };
@@ -118,7 +118,7 @@ async fn cluster_raises_its_level_without_an_absent_node_which_then_catches_up()
     let present = [first, RecoveredNode::open(&recording, "n2").await];
     for group in GROUPS {
         wait_for_leader(&present, group).await;
-        wait_for_latest_level(&present[0], group).await;
+        wait_for_served_level(&present[0], group).await;
     }
     let address = present[0].address;
     let seller = Seller { recording: &recording, address, token: &sign_in(address).await };
@@ -144,7 +144,7 @@ async fn offline_box_office_raises_its_level_without_the_directory() {
     let mut settings = recording.settings("n2");
     settings.storage.data_dir = recording.data_dir("crashed", "n2");
     let office = RecoveredNode::start_without_renewal(settings).await;
-    wait_for_latest_level(&office, GroupId(2)).await;
+    wait_for_served_level(&office, GroupId(2)).await;
     office.close().await;
     drop(turn);
 }

@@ -17,7 +17,7 @@ use crate::box_office::{expect_str, till_path};
 use crate::messaging::transactional_email::first_link;
 use crate::web::pages::body_text;
 
-/// The correction covers the whole purchase, says so first, and ends the old link and codes.
+/// The handover covers the whole purchase, says so first, and ends the old link and codes.
 pub(super) async fn correct_buyer(
     theater: &Theater,
     purchase: &mut Purchase,
@@ -27,7 +27,12 @@ pub(super) async fn correct_buyer(
     let mut staff = theater.staff_browser();
     let path = format!("{}/buyer", purchase.items[item].staff_path());
     let form = open(&mut staff, &path).await?;
-    let fields = [("name", buyer.name.as_str()), ("email", buyer.email.as_str()), ("reason", "Misheard")];
+    let fields = [
+        ("name", buyer.name.as_str()),
+        ("email", buyer.email.as_str()),
+        ("kind", "handover"),
+        ("reason", "Given away"),
+    ];
     let review = accepted(staff.submit_once(&form, &path, &fields).await)?;
     let affected = texts(&review, "buyer-affected").join(" | ");
     assert_eq!(affected.contains("Renewal for Next season"), purchase.has_renewal, "{affected}");
@@ -425,7 +430,7 @@ pub(super) async fn erase(theater: &Theater, purchase: &mut Purchase, item: usiz
         assert_has(&result, &["We have recorded your request."]);
         return Ok(());
     }
-    assert_has(&result, &["Your personal data has been erased."]);
+    assert_has(&result, &["Your personal data has been erased from this booking."]);
     let search = format!("/organizer/orders?q={}", purchase.buyer().email);
     assert_eq!(texts(&expect_page(&mut theater.staff_browser(), &search).await, "order"), [""; 0]);
     purchase.buyer = None;

@@ -13,8 +13,8 @@ use crate::box_office::expect_str;
 async fn the_review_and_one_email_say_how_the_money_returns() {
     let theater = Box::pin(Theater::open()).await;
     for (kind, payment, in_review, in_email) in [
-        (Kind::Single, Payment::Online, "$50.00 goes to your original", "refunding $50.00 to your original"),
-        (Kind::Basket, Payment::Online, "$30.00 goes to your original", "refunding $30.00 to your original"),
+        (Kind::Single, Payment::Online, "$50.00 goes to the payment", "refunding $50.00 to your original"),
+        (Kind::Basket, Payment::Online, "$30.00 goes to the payment", "refunding $30.00 to your original"),
         (Kind::Single, Payment::Cash, "collect $50.00 at the box office", "owed $50.00. Please collect it"),
         (Kind::Single, Payment::Invoice, "pays $50.00 by bank transfer", "your bank details"),
         (Kind::Imported, Payment::Elsewhere, "pays $50.00 by bank transfer", "your bank details"),

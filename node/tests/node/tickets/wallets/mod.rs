@@ -1,6 +1,7 @@
 //! Wallet passes: who can get one, and how it changes after a reschedule, cancellation or transfer.
 
 mod branding;
+mod ending;
 pub(crate) mod providers;
 mod series;
 

@@ -67,6 +67,7 @@ const SCHEMA_EXCEPTIONS: &[(&str, &str)] = &[
     ("UndoScanForm/code", "the code must name a ticket"),
     ("ContactDetailsForm/email", "the site must send e-mail"),
     ("ContactDetailsForm/bookings", "they need an e-mail address, and must be the customer's"),
+    ("GuestErasureForm/attendee_bookings", "they must be ids of bookings, and need a name"),
     ("TimesForm", "the dates must exist and be in order"),
     ("RepetitionForm", "the days and times must exist, be in order, and include one of the weekdays"),
     ("RepetitionInterval/first_time", "the times must exist and be in order"),

@@ -373,6 +373,7 @@ impl Workload {
             secret: Secret(self.client.dice.next_u128()),
             seller: String::new(),
             options: None,
+            has_marketing_consent: false,
         }
     }
 

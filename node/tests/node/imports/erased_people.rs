@@ -1,0 +1,93 @@
+//! Imports leave out the people who were erased on request.
+
+use marquee_ledger::OrganizationId;
+use marquee_ledger::orders::order::Buyer;
+use marquee_services::privacy::erased_people::{ErasedPerson, remember_erased_people};
+use serde_json::json;
+
+use crate::box_office::open_till;
+use crate::customers::audiences::buy;
+use crate::fixtures::sales_fixture::{ORGANIZER, STRANGER, SalesFixture};
+use crate::imports::orders::{order_of, upload};
+use crate::packages::pages::{IMPORTING, SUBSCRIBERS, Season};
+
+fn ada(seller: OrganizationId) -> ErasedPerson {
+    ErasedPerson {
+        seller,
+        name: "Ada King".to_owned(),
+        email: "Ada@example.com".to_owned(),
+        phone: "020 7946 0001, 555 0100".to_owned(),
+        address: "9 Elm St\nTroy".to_owned(),
+    }
+}
+
+async fn remember(show: &SalesFixture, person: ErasedPerson) {
+    Box::pin(remember_erased_people(&show.house.app.replica, vec![person])).await.unwrap();
+}
+
+#[tokio::test]
+async fn tickets_lose_a_buyer_whose_name_and_one_detail_match() {
+    let show = Box::pin(SalesFixture::open()).await;
+    let file = "order,barcode,seat,price,status,name,email,phone,address,note,consent\n\
+        1,001,A1,9,paid,\"KING, Ada\",ada@example.com,,,Aisle,yes\n\
+        2,002,A2,9,paid,Mrs Ada King,,+44 20 7946 0001,,,\n\
+        3,003,A3,9,paid,Ada King,old@example.com,,\"9 Elm St., Troy\",,\n\
+        4,004,A4,9,paid,,ada@example.com,,,,\n\
+        5,005,A5,9,paid,Ada King,,,,,\n\
+        6,006,B1,9,paid,Cy King,ada@example.com,555 0100,\"9 Elm St, Troy\",,\n\
+        7,007,B2,9,paid,Ada King,other@example.com,555 0199,,,\n";
+    remember(&show, ada(OrganizationId::from_owner(STRANGER))).await;
+    assert_eq!(upload(&show, "dry_run=true", file).await["erased_lines"], json!([]));
+
+    remember(&show, ada(OrganizationId::from_owner(ORGANIZER))).await;
+    let preview = upload(&show, "dry_run=true&interactive=true", file).await;
+    assert_eq!(preview["erased_lines"], json!([2, 3, 4, 5]), "{preview}");
+    assert_eq!(preview["sample"][0]["line"], 6);
+    let result = upload(&show, "", file).await;
+    assert_eq!(result["erased_lines"], preview["erased_lines"]);
+    assert_eq!(result["tickets"]["imported"], 7);
+    for barcode in ["001", "002", "003", "004"] {
+        let order = order_of(&show, barcode);
+        assert_eq!(order.buyer, Buyer::default());
+        assert!(order.choice.marketing.is_none(), "{order:?}");
+    }
+    let kept = ["005", "006", "007"].map(|barcode| order_of(&show, barcode).buyer.name);
+    assert_eq!(kept, ["Ada King", "Cy King", "Ada King"]);
+    show.close().await;
+}
+
+#[tokio::test]
+async fn an_erased_subscriber_is_skipped_until_they_buy_again() {
+    let show = Box::pin(SalesFixture::open()).await;
+    let season = Season::new(&show, json!({})).await;
+    let package = season.create(&IMPORTING).await;
+    remember(&show, ada(OrganizationId::from_owner(ORGANIZER))).await;
+    for (query, new, imported) in [("dry_run=true", 2, 0), ("", 0, 2), ("dry_run=true", 0, 2)] {
+        let result = season.import(&package, query, SUBSCRIBERS).await;
+        assert_eq!(result["counts"], json!({"new": new, "imported": imported, "skipped": 1}), "{result}");
+        assert_eq!(result["erased_lines"], json!([2]));
+    }
+    for (name, email, imported, erased_lines) in [
+        ("Cy King", "ada@example.com", 2, json!([2])),
+        ("Ada King", "namesake@example.com", 2, json!([2])),
+        ("Ada King", "ada@example.com", 3, json!([])),
+    ] {
+        buy(&show, show.performance, json!({"name": name, "email": email})).await;
+        let result = season.import(&package, "", SUBSCRIBERS).await;
+        assert_eq!(result["counts"]["imported"], imported, "{result}");
+        assert_eq!(result["erased_lines"], erased_lines);
+    }
+    show.close().await;
+}
+
+#[tokio::test]
+async fn erasing_a_customer_keeps_them_out_of_imports() {
+    let show = Box::pin(SalesFixture::without_webhooks()).await;
+    let (_office, seller, _clerk) = open_till(&show).await;
+    let header = "order,barcode,seat,price,status,name,phone";
+    upload(&show, "", &format!("{header}\n1,001,A1,9,paid,Ada King,555 0100\n")).await;
+    seller.post(&format!("customers/{}/erasure", order_of(&show, "001").id), json!({})).await;
+    let result = upload(&show, "", &format!("{header}\n2,002,A2,9,paid,Ada King,555-0100\n")).await;
+    assert_eq!(result["erased_lines"], json!([2]), "{result}");
+    show.close().await;
+}
