@@ -237,11 +237,24 @@ pub(crate) trait CustomerRows {
     }
 
     /// Returns `None` if the record does not exist or names nobody.
+    fn person_in_order(&self, order: &Order) -> Result<Option<RecordPerson>, FatalError> {
+        if !order.buyer.is_identified() {
+            return Ok(None);
+        }
+        let supplement = self.stored_supplement(order.id)?;
+        Ok(Some(RecordPerson {
+            record: CustomerRecord::Order(order.id),
+            seller: self.seller_at(order.performance)?,
+            buyer: order.buyer.clone(),
+            customer: supplement.customer,
+            copy: supplement.contact,
+        }))
+    }
+
     fn person_in(&self, record: CustomerRecord) -> Result<Option<RecordPerson>, FatalError> {
         let (seller, buyer) = match record {
             CustomerRecord::Order(id) => {
-                let Some(order) = self.stored_order(id)? else { return Ok(None) };
-                (self.seller_at(order.performance)?, order.buyer)
+                return self.stored_order(id)?.map_or(Ok(None), |order| self.person_in_order(&order));
             }
             CustomerRecord::Renewal(package, id) => {
                 let Some(renewal) = self.office_row::<Renewal>(package.0, id.0)? else { return Ok(None) };

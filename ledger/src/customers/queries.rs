@@ -42,6 +42,11 @@ impl Reader<'_> {
         self.person_in(record)
     }
 
+    /// Like [`record_person`](Self::record_person), for an order that has been read.
+    pub fn order_person(&self, order: &Order) -> Result<Option<RecordPerson>, FatalError> {
+        self.person_in_order(order)
+    }
+
     /// Returns whether an order has a [copy](RecordPerson::copy) of details or its [payer's](Self::payer_details), without
     /// decoding the order.
     pub fn has_copy_of_details(&self, order: OrderId) -> Result<bool, FatalError> {

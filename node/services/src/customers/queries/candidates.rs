@@ -1,5 +1,6 @@
 //! The first step of a batch of the [customer list](super::customer_list): the orders whose buyers it may list.
 
+use std::collections::btree_map::Entry;
 use std::collections::{BTreeMap, BTreeSet};
 
 use marquee_cluster::queries::indexed::{IndexQuery, Selection};
@@ -15,7 +16,7 @@ use serde::{Deserialize, Serialize};
 
 use super::audiences::TicketFilter;
 use super::customers::{CustomerCursor, CustomerReader, cursor_position};
-use super::person_sales::PersonCandidate;
+use super::person_sales::{PersonCandidate, PersonKey};
 use crate::orders::search::keywords::Keywords;
 use crate::orders::search::name_search::NameSearch;
 
@@ -49,6 +50,13 @@ pub struct Candidates<T> {
     pub(super) orders: Vec<(CustomerCursor, T)>,
     /// The last order that was examined, unless no other follows.
     pub(super) stopped_at: Option<CustomerCursor>,
+}
+
+/// The last purchase of an e-mail address, and its people.
+struct LastBuyer {
+    order: OrderId,
+    name: String,
+    keys: Vec<PersonKey>,
 }
 
 impl<T> Candidates<T> {
@@ -121,9 +129,10 @@ impl IndexQuery for PeopleCandidatesQuery {
             Some(filter) => filter.member_orders(&reader, selection)?,
             None if self.query.selects_consents => self.query.orders_of_consents(&reader)?,
             None => {
-                return Ok(self
-                    .query
-                    .read_purchases(&reader, &mut |order| self.people_to_list(&reader, selection, order))?);
+                let mut last_buyers = BTreeMap::new();
+                return Ok(self.query.read_purchases(&reader, &mut |order| {
+                    self.people_to_list(&reader, selection, order, &mut last_buyers)
+                })?);
             }
         };
         let Some(orders) = orders else {
@@ -132,7 +141,7 @@ impl IndexQuery for PeopleCandidatesQuery {
         let mut seen = BTreeSet::new();
         let mut candidates = Vec::new();
         for order in orders {
-            let people = PersonCandidate::of_order(&reader, selection, order.id)?;
+            let people = PersonCandidate::of_order(&reader, selection, &order)?;
             if seen.insert(PersonCandidate::keys(&people)) {
                 candidates.push(((order.placed_at_ms, order.id), people));
             }
@@ -152,18 +161,34 @@ impl PeopleCandidatesQuery {
         reader: &CustomerReader<'_>,
         selection: &Selection,
         order: &Order,
+        last_buyers: &mut BTreeMap<String, Option<LastBuyer>>,
     ) -> Result<Option<Vec<PersonCandidate>>, FatalError> {
-        let people = PersonCandidate::of_order(reader, selection, order.id)?;
-        let email = order.buyer.email.to_lowercase();
-        if let Some(last) = reader.last_purchase(&email, self.query.as_of_ms, &mut |_unbooked| ())?
-            && last.id != order.id
-            && is_same_text(&last.buyer.name, &order.buyer.name)
-            && PersonCandidate::keys(&PersonCandidate::of_order(reader, selection, last.id)?)
-                == PersonCandidate::keys(&people)
-        {
-            return Ok(None);
-        }
-        Ok(Some(people).filter(|people| !people.is_empty()))
+        let people = PersonCandidate::of_order(reader, selection, order)?;
+        let keys = PersonCandidate::keys(&people);
+        let last = match last_buyers.entry(order.buyer.email.to_lowercase()) {
+            Entry::Occupied(known) => known.into_mut(),
+            Entry::Vacant(new) => {
+                match reader.last_purchase(new.key(), self.query.as_of_ms, &mut |_unbooked| ())? {
+                    Some(last) if last.id == order.id => new.insert(Some(LastBuyer::new(last, keys.clone()))),
+                    Some(last) => {
+                        let keys =
+                            PersonCandidate::keys(&PersonCandidate::of_order(reader, selection, &last)?);
+                        new.insert(Some(LastBuyer::new(last, keys)))
+                    }
+                    None => new.insert(None),
+                }
+            }
+        };
+        let is_listed = last.as_ref().is_some_and(|last| {
+            last.order != order.id && is_same_text(&last.name, &order.buyer.name) && last.keys == keys
+        });
+        Ok((!is_listed && !people.is_empty()).then_some(people))
+    }
+}
+
+impl LastBuyer {
+    fn new(order: Order, keys: Vec<PersonKey>) -> Self {
+        Self { order: order.id, name: order.buyer.name, keys }
     }
 }
 

@@ -2,7 +2,7 @@
 //! address.
 
 use std::cmp::Reverse;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use marquee_cluster::queries::indexed::{Gaps, IndexQuery, Selection};
 use marquee_cluster::remote_query;
@@ -14,7 +14,7 @@ use marquee_ledger::customers::{
     Customer, CustomerAction, CustomerCommand, CustomerRef, MAX_LISTED_RECORDS, is_same_text,
 };
 use marquee_ledger::packages::Renewal;
-use marquee_ledger::{Order, OrganizationId};
+use marquee_ledger::{CustomerId, Order, OrganizationId};
 use marquee_state::sales_index::SalesIndex;
 use marquee_state::sales_index::views::customers::is_purchase;
 use serde::{Deserialize, Serialize};
@@ -57,6 +57,9 @@ pub struct CustomerRecords {
     /// The orders of `all`, newest first, including unpaid ones. It has no cursor.
     #[serde(default)]
     pub history: CustomerOrders,
+    /// The customer that each record of `all` belongs to at its venue, if any. It stays on the node that read it.
+    #[serde(skip)]
+    pub(super) shown_with: BTreeMap<CustomerRecord, CustomerId>,
 }
 
 impl ContactsQuery {
@@ -135,6 +138,7 @@ impl CustomerRecords {
             paid_by_others,
             other_names,
             history,
+            shown_with: _,
         } = other;
         self.other_names.extend(other_names);
         self.entries.extend(entries);

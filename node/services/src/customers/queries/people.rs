@@ -77,7 +77,7 @@ impl PersonQuery {
             return record.map(|record| Self::of_customer(ledger, customer, record)).transpose();
         }
         let CustomerRef::Record(record) = reference else { return Ok(None) };
-        let order = record.order().map(|id| ledger.order(id)).transpose()?.flatten();
+        let order = read_order(ledger, record)?;
         if order.map_or(Ok(false), |order| ledger.is_erasure_requested(&order))? {
             return Ok(None);
         }
@@ -164,8 +164,11 @@ impl PersonQuery {
         for record in self.candidates(&reader, selection, &found)? {
             let Some(person) = person_with_copy(&reader.ledger, record)? else { continue };
             self.add_payer_details(&reader.ledger, &mut found, &person)?;
-            if person.customer.is_none() && self.has_record(&reader.ledger, &found, &person)? {
-                self.add_unlinked(&reader.ledger, &mut found, person)?;
+            if person.customer.is_none()
+                && self.has_record(&found, &person, reader.ledger.customer_of(&person)?.as_ref())
+            {
+                let order = read_order(&reader.ledger, record)?;
+                self.add_unlinked(&reader.ledger, &mut found, person, order.as_ref())?;
             }
         }
         Ok(found)
@@ -187,20 +190,29 @@ impl PersonQuery {
                 if !customer.owns(&person.buyer) {
                     found.paid_by_others.push(person.record);
                 }
-                add_history(ledger, &mut found, person.record)?;
+                found.shown_with.insert(person.record, customer.id);
+                add_history(ledger, &mut found, person.record, read_order(ledger, person.record)?)?;
             }
         }
         let mut candidates = self.candidates(reader, selection, &found)?;
         candidates.extend(reservations);
         for record in candidates {
-            let Some(person) = ledger.record_person(record)? else { continue };
+            let order = read_order(ledger, record)?;
+            let person = match &order {
+                Some(order) => ledger.order_person(order)?,
+                None => ledger.record_person(record)?,
+            };
+            let Some(person) = person else { continue };
             self.add_payer_details(ledger, &mut found, &person)?;
-            if person.customer.is_none()
-                && (record.order().is_some() || record == self.record || is_of_seller(selection, &person))
-                && self.has_record(ledger, &found, &person)?
-            {
-                self.add_unlinked(ledger, &mut found, person)?;
-                add_history(ledger, &mut found, record)?;
+            let is_selected = order.is_some() || record == self.record || is_of_seller(selection, &person);
+            if person.customer.is_some() || !is_selected {
+                continue;
+            }
+            let customer = ledger.customer_of(&person)?;
+            if self.has_record(&found, &person, customer.as_ref()) {
+                found.shown_with.extend(customer.map(|customer| (record, customer.id)));
+                self.add_unlinked(ledger, &mut found, person, order.as_ref())?;
+                add_history(ledger, &mut found, record, order)?;
             }
         }
         Ok(found)
@@ -280,22 +292,22 @@ impl PersonQuery {
         self.emails.iter().map(String::as_str).chain(known).map(str::to_lowercase).collect()
     }
 
-    /// Without a customer, the e-mail address suffices, unless it is known to be shared or the record has its own details.
+    /// Without a `customer`, the e-mail address suffices, unless it is known to be shared or the record has its own details.
     fn has_record(
         &self,
-        ledger: &Reader<'_>,
         found: &CustomerRecords,
         person: &RecordPerson,
-    ) -> Result<bool, FatalError> {
+        customer: Option<&Customer>,
+    ) -> bool {
         let RecordPerson { buyer, copy, .. } = person;
         let has_name = is_same_text(&buyer.name, &self.buyer.name);
-        if let Some(customer) = ledger.customer_of(person)? {
+        if let Some(customer) = customer {
             if found.customers.iter().any(|own| own.id == customer.id) {
-                return Ok(true);
+                return true;
             }
             // A record that is only shown with a relative is still that of the person whom it names.
             if !has_name || person.customer.is_some() || is_same_text(&customer.name, &buyer.name) {
-                return Ok(false);
+                return false;
             }
         }
         // The index also finds e-mail addresses that differ in accents or punctuation.
@@ -304,7 +316,7 @@ impl PersonQuery {
         } else {
             self.all_emails(found).contains(&buyer.email.to_lowercase())
         };
-        Ok(has_email && (has_name || (!self.is_shared && copy.is_blank())))
+        has_email && (has_name || (!self.is_shared && copy.is_blank()))
     }
 
     /// Adds the details that an order stores for the person, if they have paid it for a subscriber.
@@ -329,6 +341,7 @@ impl PersonQuery {
         ledger: &Reader<'_>,
         found: &mut CustomerRecords,
         person: RecordPerson,
+        order: Option<&Order>,
     ) -> Result<(), FatalError> {
         if !is_same_text(&person.buyer.name, &self.buyer.name) {
             if !person.buyer.name.is_empty() {
@@ -336,11 +349,10 @@ impl PersonQuery {
             }
             return Ok(());
         }
-        let order = person.record.order().map(|id| ledger.order(id)).transpose()?.flatten();
-        if !order.as_ref().is_some_and(Order::is_undone_import) {
+        if !order.is_some_and(Order::is_undone_import) {
             found.add_entry(person.record, person.copy);
         }
-        if !order.map_or(Ok(false), |order| ledger.is_erasure_requested(&order))? {
+        if !order.map_or(Ok(false), |order| ledger.is_erasure_requested(order))? {
             found.unlinked.push(person.record);
         }
         Ok(())
@@ -413,17 +425,21 @@ fn is_of_seller(selection: &Selection, person: &RecordPerson) -> bool {
     selection.seller.is_none() || selection.seller == person.seller
 }
 
+fn read_order(ledger: &Reader<'_>, record: CustomerRecord) -> Result<Option<Order>, FatalError> {
+    record.order().map_or(Ok(None), |id| ledger.order(id))
+}
+
+/// `order` is the record itself, if it is an order.
 fn add_history(
     ledger: &Reader<'_>,
     found: &mut CustomerRecords,
     record: CustomerRecord,
+    order: Option<Order>,
 ) -> Result<(), FatalError> {
     found.all.push(record);
-    if let Some(id) = record.order()
-        && let Some(order) = ledger.order(id)?
-    {
+    if let Some(order) = order {
         // An order has at most 200 tickets, so the position fits in a `u8`.
-        let used = ledger.used_tickets(&order)?.into_iter().map(|position| id.ticket(position as u8));
+        let used = ledger.used_tickets(&order)?.into_iter().map(|position| order.id.ticket(position as u8));
         found.history.used_tickets.extend(used);
         found.history.orders.push(order);
     } else if let CustomerRecord::Renewal(package, id) = record

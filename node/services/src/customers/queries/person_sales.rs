@@ -10,7 +10,7 @@ use marquee_ledger::customers::contact_records::CustomerRecord;
 use marquee_ledger::customers::{CustomerRef, RecordPerson, fold_text, is_same_text};
 use marquee_ledger::orders::order::Buyer;
 use marquee_ledger::store::read::Reader;
-use marquee_ledger::{CustomerId, FatalError, Order, OrderId};
+use marquee_ledger::{CustomerId, FatalError, Order};
 use marquee_state::sales_index::SalesIndex;
 use marquee_state::sales_index::views::customers::is_purchase;
 use serde::{Deserialize, Serialize};
@@ -98,11 +98,10 @@ impl PersonCandidate {
     pub(super) fn of_order(
         reader: &CustomerReader<'_>,
         selection: &Selection,
-        order: OrderId,
+        order: &Order,
     ) -> Result<Vec<Self>, FatalError> {
         let ledger = &reader.ledger;
-        let record = CustomerRecord::Order(order);
-        let Some(person) = ledger.record_person(record)? else { return Ok(Vec::new()) };
+        let Some(person) = ledger.order_person(order)? else { return Ok(Vec::new()) };
         let Buyer { name, email, .. } = &person.buyer;
         let query = match ledger.customer_of(&person)? {
             None => Some(PersonQuery::of_record(ledger, &person)?),
@@ -112,7 +111,7 @@ impl PersonCandidate {
                     && !is_same_text(&customer.name, name)
                     && reader.has_too_many_names(selection, email)? =>
             {
-                PersonQuery::of_pick(ledger, CustomerRef::Record(record))?
+                PersonQuery::of_pick(ledger, CustomerRef::Record(person.record))?
             }
             Some(customer) => PersonQuery::of_pick(ledger, CustomerRef::Id(customer.id))?,
         };
@@ -148,14 +147,12 @@ impl PersonCandidate {
         found: &CustomerRecords,
         order: &Order,
     ) -> Result<Relation, FatalError> {
-        let ledger = &reader.ledger;
         let record = CustomerRecord::Order(order.id);
         if found.paid_by_others.contains(&record) {
             return Ok(Relation::PaidByOther);
         }
-        let person = ledger.record_person(record)?;
-        Ok(match person.map(|person| ledger.customer_of(&person)).transpose()?.flatten() {
-            Some(customer) if found.customers.iter().any(|own| own.id == customer.id) => Relation::Own,
+        Ok(match found.shown_with.get(&record) {
+            Some(id) if found.customers.iter().any(|own| own.id == *id) => Relation::Own,
             Some(_) if reader.has_too_many_names(selection, &order.buyer.email)? => Relation::Own,
             Some(_) => Relation::OtherCustomer,
             None if is_same_text(&order.buyer.name, &self.query.buyer().name) => Relation::Own,
@@ -168,7 +165,7 @@ impl PersonCandidate {
         let mut orders = Vec::new();
         reader.for_each_order(&email.to_lowercase(), None, &mut |order| {
             if is_same_text(&order.buyer.name, name)
-                && let Some(person) = reader.ledger.record_person(CustomerRecord::Order(order.id))?
+                && let Some(person) = reader.ledger.order_person(&order)?
                 && has_other_payer(&reader.ledger, &person)?
             {
                 orders.push(order);

@@ -83,6 +83,7 @@ fn valid_parity_requests() -> Vec<(String, String)> {
 impl RouteSurvey<'_> {
     /// Records a request's cost, and returns its rejection, if any.
     async fn send(&mut self, caller: &str, request: &str) -> Option<String> {
+        let (request, awaited) = request.split_once(" | then ").unwrap_or((request, ""));
         let name = format!("{caller} {}", request.trim_end());
         // This creates the request's resources, whose rows must not count.
         let line = match self.scenario.expand(&format!("{request} <{caller}>")).await {
@@ -99,6 +100,7 @@ impl RouteSurvey<'_> {
         };
         let before = rows_read::unattributed();
         let outcome = self.scenario.call(caller, request).await.unwrap();
+        self.scenario.expand(awaited).await.unwrap();
         let cost = self.report.costs.entry(name).or_default();
         cost.rows += rows_read::unattributed() - before;
         cost.size += content_bytes(&outcome.response.body) as u64;
