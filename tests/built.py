@@ -2,7 +2,7 @@
 """Follows the JSON messages of a Cargo build, which may still be running.
 
     tests/built.py MESSAGES wait [PROGRAM]                    waits for one program, or for the whole build
-    tests/built.py MESSAGES test RUNNER... -- [ARGUMENT...]   runs each test executable as soon as it is built
+    tests/built.py MESSAGES test RUNNER... -- [ARGUMENT...]   runs each test executable as soon as it can run
 """
 
 import json
@@ -49,6 +49,26 @@ def built_executables(messages: Path) -> Iterator[Executable]:
             yield Executable(Path(message["executable"]), Path(message["manifest_path"]).parent, message["profile"]["test"])
 
 
+def declared_programs(package_folder: Path) -> set[str]:
+    manifest = tomllib.loads((package_folder / "Cargo.toml").read_text())
+    return {program["name"] for program in manifest.get("bin", [])}
+
+
+def runnable_tests(messages: Path) -> Iterator[Executable]:
+    """Cargo may finish a test before the programs of its package, which the test runs."""
+    programs: set[str] = set()
+    waiting: list[Executable] = []
+    for executable in built_executables(messages):
+        if executable.is_test:
+            waiting.append(executable)
+        else:
+            programs.add(executable.path.name)
+        for test in [each for each in waiting if declared_programs(each.package_folder) <= programs]:
+            waiting.remove(test)
+            yield test
+    yield from waiting
+
+
 def wait(messages: Path, program: str | None) -> None:
     is_built = any(not each.is_test and each.path.name == program for each in built_executables(messages))
     if program and not is_built:
@@ -59,7 +79,7 @@ def run_tests(messages: Path, runner: list[str], arguments: list[str]) -> None:
     """Runs them as Cargo would. `cargo test` itself would wait for the build's lock."""
     environment = tomllib.loads((ROOT / ".cargo/config.toml").read_text())["env"] | dict(os.environ)
     failed = []
-    for test in (each for each in built_executables(messages) if each.is_test):
+    for test in runnable_tests(messages):
         environment["CARGO_MANIFEST_DIR"] = str(test.package_folder)
         if subprocess.run([*runner, test.path, *arguments], cwd=test.package_folder, env=environment, check=False).returncode:
             failed.append(test.path.name)

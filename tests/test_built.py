@@ -15,6 +15,7 @@ class FollowingTest(unittest.TestCase):
         self.package = Path(self.enterContext(tempfile.TemporaryDirectory()))
         self.messages = self.package / "messages.json"
         self.messages.touch()
+        (self.package / "Cargo.toml").write_text('[[bin]]\nname = "program"\n')
 
     def append(self, text: str) -> None:
         with self.messages.open("a") as file:
@@ -43,6 +44,15 @@ class FollowingTest(unittest.TestCase):
         self.finish(success=True)
         self.assertEqual(process.stdout.read(), f"second --flag {self.package.name} seeded\n")
         self.assertEqual(process.wait(), 0)
+
+    def test_a_test_waits_for_the_programs_of_its_package(self) -> None:
+        other = Path(self.enterContext(tempfile.TemporaryDirectory()))
+        (other / "Cargo.toml").touch()
+        unrelated = self.artifact("unrelated", is_test=True).replace(str(self.package), str(other))
+        self.append(self.artifact("early", is_test=True) + unrelated + self.artifact("program", is_test=False))
+        self.finish(success=True)
+        output = self.start("test", *RUNNER, "--").communicate()[0]
+        self.assertEqual([line.split()[0] for line in output.splitlines()], ["unrelated", "early"])
 
     def test_a_failed_test_fails_the_run_but_does_not_stop_it(self) -> None:
         self.append(self.artifact("broken", is_test=True) + self.artifact("later", is_test=True))
