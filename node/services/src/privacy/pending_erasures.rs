@@ -1,7 +1,7 @@
 //! Erases the guest data under a deleted account's e-mail address, if its deletion was interrupted or a venue was offline.
 //!
 //! That data is not linked to the account, so only the e-mail address finds it. A named record of the directory
-//! stores the e-mail address until every venue has responded, and the directory's leader retries.
+//! stores the e-mail address and the account's name until every venue has responded, and the directory's leader retries.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -9,8 +9,8 @@ use std::time::Duration;
 use marquee_cluster::queries::indexed::Selection;
 use marquee_cluster::replica::{Failure, Replica};
 use marquee_compile_once::compile_once;
-use marquee_ledger::AccountId;
-use marquee_state::accounts::EmailAddress;
+use marquee_ledger::{AccountId, levels};
+use marquee_state::accounts::{Account, EmailAddress};
 use marquee_state::directory::{DIRECTORY_GROUP, PENDING_ERASURES_RECORD};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
@@ -20,7 +20,7 @@ use crate::accounts::pending_email_changes::retry_email_changes;
 use crate::outbox::Outbox;
 use crate::payments::gateway_jobs::{Checkpoint, decode};
 use crate::privacy::erasure::ErasureOptions;
-use crate::privacy::subjects::MailboxRequest;
+use crate::privacy::subjects::{MailboxRequest, NameLimit};
 use crate::sales::SalesService;
 
 const ROUND_INTERVAL: Duration = Duration::from_secs(5);
@@ -40,23 +40,36 @@ struct PendingErasure {
     requested_ms: u64,
     /// The numbers of the venues that have not been searched yet.
     venues: BTreeSet<u32>,
+    /// `None` if the entry was stored below feature level 23, where some nodes cannot decode this field.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    limit: Option<NameLimit>,
 }
 
-/// Stores that the guest data of `email` at `venues`, and that which belongs to no venue, must be erased once `account` is deleted. Call it before the
+/// Stores that an account's guest data at `venues`, and that which belongs to no venue, must be erased once it is deleted. Call it before the
 /// deletion, so that a crash between the two loses nothing.
 #[compile_once]
 pub(crate) async fn store_pending_erasure(
     replica: &Replica,
-    account: AccountId,
-    email: &EmailAddress,
+    account: &Account,
+    limit: NameLimit,
     venues: BTreeSet<u32>,
 ) -> Result<(), Failure> {
-    let erasure =
-        PendingErasure { account, email: email.as_str().to_owned(), requested_ms: replica.now_ms(), venues };
+    let can_store_limit = replica.feature_level() >= levels::COMPLETE_ERASURES;
+    // An entry without the limit could erase the other names.
+    if limit.is_exceeded && !can_store_limit {
+        return Ok(());
+    }
+    let erasure = PendingErasure {
+        account: account.id,
+        email: account.email.as_str().to_owned(),
+        requested_ms: replica.now_ms(),
+        venues,
+        limit: can_store_limit.then_some(limit),
+    };
     let add = |pending: &mut Vec<PendingErasure>| {
-        pending.retain(|other| other.account != account);
+        pending.retain(|other| other.account != account.id);
         if pending.len() >= PENDING_MAX {
-            tracing::error!(%account, "failed to delete an account, because too many erasures wait for offline venues; reconnect, promote or write off their groups");
+            tracing::error!(account = %account.id, "failed to delete an account, because too many erasures wait for offline venues; reconnect, promote or write off their groups");
             return Err(Failure::Overloaded);
         }
         pending.push(erasure.clone());
@@ -85,7 +98,7 @@ impl Outbox {
 }
 
 impl PendingErasure {
-    /// Erases the data at the venues that respond, and returns the venues that remain, or `None` if it is finished. `offline` collects the venues
+    /// Erases the data at the venues that respond, and returns the entry for the remaining work, or `None` if it is finished. `offline` collects the venues
     /// that did not respond, so that a round waits for each only once. `deleted` collects the accounts that are
     /// gone, so that they are not looked up in every round while their venues are offline.
     async fn attempt(
@@ -94,31 +107,31 @@ impl PendingErasure {
         sales: &SalesService,
         offline: &mut BTreeSet<u32>,
         deleted: &mut BTreeSet<AccountId>,
-    ) -> Result<Option<BTreeSet<u32>>, Problem> {
+    ) -> Result<Option<Self>, Problem> {
         let Ok(email) = self.email.parse::<EmailAddress>() else { return Ok(None) };
         let view = replica.context().views.current();
-        let mut venues = self.venues.clone();
-        venues.retain(|venue| !view.is_written_off(view.group_of_venue(*venue)));
+        let mut next = self.clone();
+        next.venues.retain(|venue| !view.is_written_off(view.group_of_venue(*venue)));
         let is_overdue = replica.now_ms().saturating_sub(self.requested_ms) > DELETION_TIMEOUT_MS;
         // A rejected deletion must expire even while its venues are offline, or such entries would fill the record.
         let may_be_abandoned = is_overdue && !deleted.contains(&self.account);
-        if !venues.is_empty() && venues.is_subset(offline) && !may_be_abandoned {
-            return Ok(Some(venues));
+        if !next.venues.is_empty() && next.venues.is_subset(offline) && !may_be_abandoned {
+            return Ok(Some(next));
         }
         if replica.context().account(replica.id(), self.account).await?.is_some() {
-            return Ok((!is_overdue).then_some(venues));
+            return Ok((!is_overdue).then_some(next));
         }
         deleted.insert(self.account);
-        let online = Selection::new(None, venues.difference(offline).copied());
+        let online = Selection::new(None, next.venues.difference(offline).copied());
         let request = MailboxRequest::Account(self.account, self.requested_ms);
-        let mut data = sales.find_guest_data(&email, online, request).await?;
-        // Erasing the whole mailbox would also delete the conversations and e-mails from after the request.
-        data.email_records = None;
+        let mut unknown = NameLimit::default();
+        let limit = next.limit.as_mut().unwrap_or(&mut unknown);
+        let data = sales.find_remaining_data(&email, online, request, limit).await?;
         offline.extend(&data.gaps.venues);
         // Unlike linking an order to the account, this erasure is repeated after a restore.
         sales.erase_data(&data, ErasureOptions::default()).await?;
-        venues.retain(|venue| offline.contains(venue));
-        Ok((!venues.is_empty() || data.gaps.has_others).then_some(venues))
+        next.venues.retain(|venue| offline.contains(venue));
+        Ok((!next.venues.is_empty() || data.gaps.has_others).then_some(next))
     }
 }
 
@@ -134,12 +147,12 @@ async fn run_round(
         deleted.clear();
     }
     let mut offline: BTreeSet<u32> = BTreeSet::new();
-    let mut progress: BTreeMap<AccountId, (PendingErasure, Option<BTreeSet<u32>>)> = BTreeMap::new();
+    let mut progress: BTreeMap<AccountId, (PendingErasure, Option<PendingErasure>)> = BTreeMap::new();
     for erasure in erasures {
         match erasure.attempt(replica, sales, &mut offline, deleted).await {
-            Ok(Some(venues)) if venues == erasure.venues => {}
-            Ok(venues) => {
-                progress.insert(erasure.account, (erasure, venues));
+            Ok(Some(next)) if next == erasure => {}
+            Ok(next) => {
+                progress.insert(erasure.account, (erasure, next));
             }
             Err(problem) => {
                 tracing::warn!(account = %erasure.account, code = problem.code(), "failed to erase a deleted account's guest data; will retry");
@@ -152,8 +165,8 @@ async fn run_round(
     let advance = |pending: &mut Vec<PendingErasure>| {
         pending.retain_mut(|erasure| {
             // An entry that a later request has replaced stays.
-            match progress.get(&erasure.account).filter(|(attempted, _venues)| attempted == erasure) {
-                Some((_attempted, Some(venues))) => erasure.venues.clone_from(venues),
+            match progress.get(&erasure.account).filter(|(attempted, _next)| attempted == erasure) {
+                Some((_attempted, Some(next))) => erasure.clone_from(next),
                 Some((_attempted, None)) => return false,
                 None => {}
             }
@@ -188,15 +201,21 @@ mod tests {
     fn the_stored_encoding_is_stable() {
         const STORED: &[u8] =
             b"\x91\x94\xc4\x10\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\x07\xada@example.com\xcd\x03\xe8\x92\x02\x03";
-        let pending = vec![PendingErasure {
+        let mut pending = vec![PendingErasure {
             account: AccountId(7),
             email: "a@example.com".to_owned(),
             requested_ms: 1_000,
             venues: BTreeSet::from([2, 3]),
+            limit: None,
         }];
         assert_eq!(rmp_serde::to_vec(&pending).unwrap(), STORED);
         let decoded: Vec<PendingErasure> = rmp_serde::from_slice(STORED).unwrap();
         // The type has no `Debug`, so that its e-mail address cannot be logged.
         assert!(decoded == pending);
+
+        pending[0].limit = Some(NameLimit { name: "Al".to_owned(), is_exceeded: true });
+        let stored = [&b"\x91\x95"[..], &STORED[2..], &b"\x92\xa2Al\xc3"[..]].concat();
+        assert_eq!(rmp_serde::to_vec(&pending).unwrap(), stored);
+        assert!(rmp_serde::from_slice::<Vec<PendingErasure>>(&stored).unwrap() == pending);
     }
 }

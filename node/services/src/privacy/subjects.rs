@@ -15,6 +15,7 @@ use marquee_ledger::store::read::Reader;
 use marquee_ledger::{AccountId, FatalError, Order, OrderId};
 use marquee_state::accounts::{Account, EmailAddress, shard_of};
 use marquee_state::messages::{WaitlistMember, has_email};
+use serde::{Deserialize, Serialize};
 
 use super::inventory::{EmailRecords, PersonalData, ReceivedTicket, StoredCustomer, StoredRenewal};
 use super::search::Search;
@@ -40,6 +41,15 @@ pub(crate) enum MailboxRequest {
     Account(AccountId, u64),
 }
 
+/// Limits a deleted account to the guest data under its own name, if too many names use its e-mail address.
+#[derive(Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct NameLimit {
+    /// The account's name. Empty if it is unknown.
+    pub(super) name: String,
+    /// Whether any search has found too many names. A later one covers fewer venues, so it may find fewer names.
+    pub(super) is_exceeded: bool,
+}
+
 impl SalesService {
     /// Lists the data of the guest who has an e-mail address, at the selected venues.
     ///
@@ -54,6 +64,32 @@ impl SalesService {
     ) -> Result<PersonalData, Failure> {
         let mut search = Search::new(self, selection);
         search.add_mailbox(email, request).await?;
+        Ok(search.finish().await)
+    }
+
+    /// Lists the guest data that a deleted account has left at the selected venues, and records in `limit` whether it has
+    /// too many names.
+    ///
+    /// # Errors
+    /// See [`find_guest_data`](Self::find_guest_data).
+    #[compile_once]
+    pub(super) async fn find_remaining_data(
+        &self,
+        email: &EmailAddress,
+        selection: Selection,
+        request: MailboxRequest,
+        limit: &mut NameLimit,
+    ) -> Result<PersonalData, Failure> {
+        let mut search = Search::new(self, selection);
+        search.add_mailbox(email, request).await?;
+        limit.is_exceeded |= search.data.has_too_many_names(email);
+        if limit.is_exceeded
+            && let Some(account) = request.account()
+        {
+            remove_other_names(&mut search.data, account, &limit.name);
+        }
+        // Erasing the whole mailbox would also delete the conversations and e-mails from after the request.
+        search.data.email_records = None;
         Ok(search.finish().await)
     }
 
@@ -91,7 +127,7 @@ impl SalesService {
         if account.address.is_proved {
             search.add_mailbox(&account.email, MailboxRequest::Account(id, self.0.replica.now_ms())).await?;
             if search.data.has_too_many_names(&account.email) {
-                remove_other_names(&mut search.data, account);
+                remove_other_names(&mut search.data, id, account.name.as_str());
             }
             search.data.orders.sort_by_key(|order| Reverse(order.id));
         } else {
@@ -105,9 +141,9 @@ impl SalesService {
 }
 
 /// Keeps only the account's records and the guest records under its name.
-fn remove_other_names(data: &mut PersonalData, account: &Account) {
-    let has_name = |name: &str| is_same_text(name, account.name.as_str());
-    let is_own = |who: &Buyer| who.account == Some(account.id) || has_name(&who.name);
+fn remove_other_names(data: &mut PersonalData, account: AccountId, own_name: &str) {
+    let has_name = |name: &str| !name.is_empty() && is_same_text(name, own_name);
+    let is_own = |who: &Buyer| who.account == Some(account) || has_name(&who.name);
     data.orders.retain(|order| is_own(&order.buyer));
     data.received_tickets.retain(|ticket| is_own(&ticket.person));
     data.donations.retain(|donor| is_own(&donor.person));
@@ -115,7 +151,7 @@ fn remove_other_names(data: &mut PersonalData, account: &Account) {
     data.reservations.retain(|held| has_name(&held.name));
     data.customers.retain(|stored| has_name(&stored.customer.name));
     data.conversations.retain(|thread| has_name(&thread.conversation.requester.name));
-    data.waitlist_entries.retain(|(_performance, entry)| entry.account() == Some(account.id));
+    data.waitlist_entries.retain(|(_performance, entry)| entry.account() == Some(account));
     data.email_records = None;
 }
 

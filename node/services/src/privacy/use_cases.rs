@@ -15,7 +15,7 @@ use super::erasure::{ErasureOptions, ErasureOutcome};
 use super::inventory::{PersonalData, ReceivedTicket};
 use super::pending_erasures::store_pending_erasure;
 use super::queries::{RetainedDataQuery, retained_in};
-use super::subjects::{find_purchase_data, find_ticket_data};
+use super::subjects::{NameLimit, find_purchase_data, find_ticket_data};
 use crate::orders::access::{load_authorized_order, load_authorized_ticket, restrict_member_link};
 use crate::orders::permissions::{CallerCredentials, OrderRole, TicketRole};
 use crate::sales::SalesService;
@@ -168,9 +168,11 @@ pub(crate) async fn prepare_account_erasure(
     venues.extend(waitlist_entries.iter().map(|(performance, _entry)| performance.partition()));
     let has_others =
         gaps.has_others || conversations.iter().any(|thread| thread.conversation.requester.account.is_none());
-    // A pending erasure covers the whole mailbox.
-    if email_records.is_some() && (has_others || !venues.is_empty()) {
-        store_pending_erasure(&selling.0.replica, account.id, &account.email, venues).await?;
+    if account.address.is_proved && (has_others || !venues.is_empty()) {
+        // The list covers the whole mailbox unless too many names use it.
+        let limit =
+            NameLimit { name: account.name.as_str().to_owned(), is_exceeded: email_records.is_none() };
+        store_pending_erasure(&selling.0.replica, account, limit, venues).await?;
     }
     Ok(data)
 }

@@ -1,16 +1,21 @@
-//! Deleting an account while the box office that has its guest orders is offline.
+//! Deleting an account whose guest data is left to a pending erasure, as when its box office is offline.
 
 use http_body_util::Full;
 use marquee_http::App;
+use marquee_ledger::customers::MAX_SHARING;
 use marquee_ledger::{AccountId, OrderId};
 use marquee_services::accounts::{NewAccount, create_account};
-use marquee_state::accounts::{Command, Password, Roles, SessionId};
+use marquee_state::accounts::{Command, Password, Role, Roles, SessionId};
 use marquee_state::directory::PENDING_ERASURES_RECORD;
 use serde_json::{Value, json};
 
 use crate::box_office::emails::enable_email;
+use crate::box_office::open_till;
+use crate::fixtures::sales_fixture::{STRANGER, SalesFixture};
+use crate::fixtures::test_cluster::with_timeout;
 use crate::fixtures::test_node::{build_request, send};
 use crate::messaging::transactional_email::wait_for_email;
+use crate::packages::pages::{IMPORTING, Season};
 use crate::recovery::venue_takeover::BoxOfficeCluster;
 
 pub(crate) async fn create_confirmed_account(app: &App, email: &str) -> AccountId {
@@ -85,4 +90,57 @@ async fn earlier_guest_orders_of_a_deleted_account_are_erased_when_their_office_
     assert!(is_erased(town.app(3), &second.id));
     assert!(!is_erased(town.app(3), later["id"].as_str().unwrap()));
     cluster.trio.close().await;
+}
+
+#[tokio::test]
+async fn a_pending_erasure_leaves_the_other_names_of_an_agency() {
+    let show = Box::pin(SalesFixture::without_webhooks()).await;
+    let app = &show.house.app;
+    let (_office, seller, _clerk) = open_till(&show).await;
+    let season = Season::new(&show, json!({})).await;
+    let package = season.create(&[IMPORTING[0], IMPORTING[1], ("price.floor.adult", "20")]).await;
+    let import = async |email: &str, names: &[String]| {
+        let rows: Vec<String> = names.iter().map(|name| format!("{name},{email},Floor")).collect();
+        let result = season.import(&package, "", &format!("name,email,area\n{}", rows.join("\n"))).await;
+        assert_eq!(result["counts"]["imported"], names.len(), "{result}");
+    };
+    // A rejected deletion leaves its pending erasure, and erases nothing.
+    let request_deletion = async |email: &str| {
+        let account = create_confirmed_account(app, email).await;
+        let request =
+            build_request("DELETE", "/v1/accounts/me").header("authorization", show.bearer(account, &[]));
+        show.house.send(request.body(Full::default()).unwrap()).await.assert_problem(403, "password-wrong");
+        account
+    };
+    let own_name = ["Guest".to_owned()];
+    let clients: Vec<String> = (0..MAX_SHARING).map(|number| format!("Client {number}")).collect();
+
+    // The first request finds too many names. Once the account's own is erased, a search finds only ten.
+    import("agency@example.com", &own_name).await;
+    import("agency@example.com", &clients).await;
+    let agency = request_deletion("agency@example.com").await;
+    let record = app.replica.snapshot().unwrap().directory().named_record(PENDING_ERASURES_RECORD).unwrap();
+    assert!(String::from_utf8_lossy(&record.value).contains("agency@example.com"));
+
+    // The second request finds one name, as if the others were at an offline venue.
+    import("hotel@example.com", &own_name).await;
+    let hotel = request_deletion("hotel@example.com").await;
+    import("hotel@example.com", &clients).await;
+
+    let operator = show.bearer(STRANGER, &[Role::Operator]);
+    let path = format!("/v1/accounts/{agency}");
+    let deleted = show.send("DELETE", &path, &[("authorization", operator.as_str())], &Value::Null).await;
+    assert_eq!(deleted.status, 204, "{deleted:?}");
+    let delete = Command::Delete { account: hotel, version: None, credential: None };
+    app.replica.submit_accounts(None, delete).await.unwrap().unwrap();
+    let finished = async {
+        while !has_no_pending_email(app) {
+            tokio::time::sleep(std::time::Duration::from_millis(20)).await;
+        }
+    };
+    with_timeout("no erasure is pending", finished).await;
+    let renewals = seller.get(&format!("{}/renewals", &package[1..])).await;
+    assert_eq!(renewals["items"].as_array().unwrap().len(), 2 * MAX_SHARING, "{renewals}");
+    assert!(!renewals.to_string().contains("Guest"), "{renewals}");
+    show.close().await;
 }
