@@ -13,15 +13,18 @@ use marquee_cluster::queries::indexed::Selection;
 use marquee_cluster::replica::{Failure, Replica};
 use marquee_compile_once::compile_once;
 use marquee_ledger::OrganizationId;
-use marquee_ledger::customers::Customer;
 use marquee_ledger::customers::contact::{ContactDetails, ContactInput};
+use marquee_ledger::customers::contact_records::CustomerRecord;
+use marquee_ledger::customers::{Customer, is_same_text};
 use marquee_ledger::orders::order::Buyer;
 use marquee_ledger::packages::Subscriber;
 use marquee_search::fold::fold;
 use marquee_state::directory::ErasedPersonRecord;
 use marquee_state::sales_index::views::phones::phone_endings;
 
-use crate::customers::queries::customer_lookup::CustomerSearchQuery;
+use crate::customers::queries::customer_lookup::{
+    CustomerMatch, CustomerSearchQuery, FindPersonQuery, find_person,
+};
 use crate::orders::search::name_cost::HONORIFICS;
 
 const DAY_MS: u64 = 86_400_000;
@@ -138,6 +141,7 @@ impl ErasedPeople {
         let phone = contact.phone.as_deref().unwrap_or_default();
         let address = contact.address.as_deref().unwrap_or_default();
         let hashes = hash_details(&self.key, &buyer.name, &buyer.email, phone, address);
+        let erased_day = hashes.iter().filter_map(|hash| self.days.get(hash)).max().copied().unwrap_or(0);
         for text in [buyer.email.as_str(), phone, buyer.name.as_str()] {
             if text.is_empty() {
                 continue;
@@ -148,13 +152,49 @@ impl ErasedPeople {
             for found in groups.into_iter().flatten() {
                 let [phone, address, _note] = found.contact.texts();
                 let known = hash_details(&self.key, &found.name, &found.email, phone, address);
-                if known.iter().any(|hash| hashes.contains(hash)) {
+                if known.iter().any(|hash| hashes.contains(hash))
+                    && has_record_since(replica, selection, &found, erased_day * DAY_MS).await
+                {
                     return true;
                 }
             }
         }
         false
     }
+}
+
+/// Returns whether a person has a customer record, an order or a reservation that was created at or after `since_ms`. An
+/// older one has only outlasted the erasure, as an account's order does. Unreachable venues are removed from `selection`.
+#[compile_once]
+async fn has_record_since(
+    replica: &Replica,
+    selection: &mut Selection,
+    found: &CustomerMatch,
+    since_ms: u64,
+) -> bool {
+    let Ok(lookup) = find_person(replica, FindPersonQuery::of_pick(found.customer)).await else {
+        selection.venues.retain(|venue| *venue != found.venue());
+        return false;
+    };
+    let Some(person) = lookup.person else { return false };
+    let (groups, gaps) = replica.query_index(selection, person.query).await;
+    selection.venues.retain(|venue| !gaps.unreachable.contains(venue));
+    let mut times_ms = Vec::new();
+    for records in groups {
+        times_ms.extend(records.customers.iter().map(|customer| customer.id.millis()));
+        for order in &records.history.orders {
+            if is_same_text(&order.buyer.name, &found.name) && !order.is_unpaid_attempt() {
+                // The id of a branch's order has the allotment's time.
+                times_ms.push(order.id.millis().max(order.placed_at_ms));
+            }
+        }
+        for record in &records.all {
+            if let CustomerRecord::Reservation(_performance, hold) = record {
+                times_ms.push(hold.millis());
+            }
+        }
+    }
+    times_ms.into_iter().any(|at_ms| at_ms >= since_ms)
 }
 
 /// Returns whether two people have the same name, and the same phone number or postal address, as an import compares them.
@@ -189,12 +229,21 @@ fn hash_details(key: &[u8; 32], name: &str, email: &str, phone: &str, address: &
     details.into_iter().map(hash).collect()
 }
 
-/// Drops forms of address, unless only a surname would remain: `Mr King` and `Mrs King` are two people.
+/// Drops forms of address, unless only a surname and initials would remain: `Mr J King` and `Mrs J King` are two people.
 fn normalize_name(name: &str) -> String {
-    let sorted = sorted_words(name);
-    let words: Vec<&str> = sorted.split(' ').filter(|word| !HONORIFICS.contains(word)).collect();
-    let untitled = (words.len() > 1).then(|| words.join(" "));
-    untitled.unwrap_or(sorted)
+    let folded = fold(name);
+    let mut words = Vec::new();
+    for (index, word) in folded.split_whitespace().enumerate() {
+        // `Sr.` means Señor before a name, and Senior elsewhere.
+        if !HONORIFICS.contains(&word) || (word == "sr" && index > 0) {
+            words.push(word);
+        }
+    }
+    if words.iter().filter(|word| word.chars().count() > 1 && !HONORIFICS.contains(word)).count() < 2 {
+        return sorted_words(name);
+    }
+    words.sort_unstable();
+    words.join(" ")
 }
 
 /// Makes `King, Ada` and `Ada King` the same.
@@ -223,6 +272,9 @@ mod tests {
         assert!(hash_details(&key, "Zoë King", "", "", "London").is_empty());
         assert_eq!(normalize_name("Mrs. Siân O'Brien"), normalize_name("Siân O’Brien"));
         assert_ne!(normalize_name("Mr King"), normalize_name("Mrs King"));
+        assert_ne!(normalize_name("Mr J Smith"), normalize_name("Mrs J Smith"));
+        assert_ne!(normalize_name("John King Sr."), normalize_name("John King"));
+        assert_eq!(normalize_name("Sr. Juan Rey"), normalize_name("Rey, Juan"));
     }
 
     #[test]

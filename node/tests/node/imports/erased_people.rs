@@ -1,5 +1,7 @@
 //! Imports leave out the people who were erased on request.
 
+use bytes::Bytes;
+use marquee_cluster::box_office::erased_people::fetch_list;
 use marquee_ledger::OrganizationId;
 use marquee_ledger::orders::order::Buyer;
 use marquee_services::privacy::erased_people::{ErasedPerson, remember_erased_people};
@@ -77,6 +79,25 @@ async fn an_erased_subscriber_is_skipped_until_they_buy_again() {
         assert_eq!(result["counts"]["imported"], imported, "{result}");
         assert_eq!(result["erased_lines"], erased_lines);
     }
+    show.close().await;
+}
+
+#[tokio::test]
+async fn a_booking_that_outlasted_the_erasure_is_no_return() {
+    let show = Box::pin(SalesFixture::without_webhooks()).await;
+    let replica = &show.house.app.replica;
+    let seller = OrganizationId::from_owner(ORGANIZER);
+    let season = Season::new(&show, json!({})).await;
+    let package = season.create(&IMPORTING).await;
+    buy(&show, show.performance, json!({"name": "Ada King", "email": "ada@example.com"})).await;
+    remember(&show, ada(seller)).await;
+    // Date the erasure to the day after the booking.
+    for mut record in Box::pin(fetch_list(replica, seller)).await.unwrap().records {
+        record.day += 1;
+        assert!(replica.put_named_record(&record.name(), 0, Bytes::new()).await.unwrap());
+    }
+    let result = season.import(&package, "dry_run=true", SUBSCRIBERS).await;
+    assert_eq!(result["erased_lines"], json!([2]), "{result}");
     show.close().await;
 }
 
