@@ -98,7 +98,8 @@ async fn a_seller_erases_no_record_of_a_relative() {
     let (_office, seller, _clerk) = open_till(&show).await;
     buy(&show, 0, "Kim sonname", FAMILY).await;
     let mothers = buy(&show, 1, "Kim mothername", FAMILY).await;
-    accept_ticket(&show, &buy(&show, 2, "Fay", "fay@example.com").await, "Kim daughtername", FAMILY).await;
+    let fays = buy(&show, 2, "Fay", "fay@example.com").await;
+    accept_ticket(&show, &fays, "Kim daughtername", FAMILY).await;
     accept_ticket(&show, &buy(&show, 3, "Fay", "fay@example.com").await, "Kim mothername", FAMILY).await;
     // The son's name outranks the mother's order.
     let kept = ask_support(&show, &mothers, "Kim sonname", FAMILY).await;
@@ -119,6 +120,11 @@ async fn a_seller_erases_no_record_of_a_relative() {
     seller.post(&format!("{customer}/erasure"), json!({"version": review["version"]})).await;
     wait_until_erased(&show, &["mothername"]).await;
     assert!(has_conversation(&show, &kept).await && !tables_with(&show, "daughtername").is_empty());
+
+    // Nobody shares Fay's e-mail address, so another name is her nickname.
+    let nicknamed = ask_support(&show, &fays, "Fifi", "fay@example.com").await;
+    let review = seller.get(&format!("customers/{}/erasure", expect_str(&fays["id"]))).await;
+    assert_eq!(review["conversations"], json!([nicknamed]));
     show.close().await;
 }
 

@@ -2,7 +2,8 @@
 //!
 //! Relatives can share an e-mail address. A ticket or conversation is the customer's if it has their name. One without a
 //! name, and a waitlist entry, is theirs only if the seller knows nobody else under the e-mail address, or if it is a
-//! conversation about their own order.
+//! conversation about their own order. Such a conversation may even have another name, such as a nickname, if the e-mail
+//! address is not shared or the order's account started it.
 
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
@@ -200,9 +201,13 @@ impl CustomerSearch<'_> {
         self.search.data.gaps.has_others |= found.gaps.has_others;
         for thread in found.conversations {
             let Conversation { order, requester, .. } = &thread.conversation;
-            let is_about_own_order = self.search.data.orders.iter().any(|own| Some(own.id) == *order);
+            let own_order = self.search.data.orders.iter().find(|own| Some(own.id) == *order);
+            let is_about_own_order = own_order.is_some();
+            let is_from_buyer = own_order.is_some_and(|own| {
+                !is_shared || (requester.account.is_some() && requester.account == own.buyer.account)
+            });
             if self.can_read(&thread.conversation)
-                && self.claims(&requester.name, is_shared && !is_about_own_order)
+                && (is_from_buyer || self.claims(&requester.name, is_shared && !is_about_own_order))
             {
                 self.search.data.conversations.push(thread);
             }
