@@ -3,7 +3,7 @@
 use super::identity::{CustomerRows, is_same_text};
 use crate::customers::contact::ContactDetails;
 use crate::customers::contact_records::CustomerRecord;
-use crate::ids::OrderId;
+use crate::ids::{OrderId, PackageId, RenewalId};
 use crate::orders::order::Buyer;
 use crate::packages::Renewal;
 use crate::store::error::FatalError;
@@ -19,12 +19,9 @@ impl Reader<'_> {
     /// Returns the subscriber whose renewal an order has paid, if they have another name and e-mail address than its
     /// buyer. They have no right to the order's tickets or money.
     pub fn subscriber_paid_for(&self, id: OrderId) -> Result<Option<Buyer>, FatalError> {
-        let Some(mut sale) = self.stored_supplement(id)?.package else { return Ok(None) };
-        if let Some(first) = sale.added_to {
-            sale = self.stored_supplement(first)?.package.unwrap_or(sale);
-        }
-        let (Some(renewal), Some(order)) = (sale.renewal, self.stored_order(id)?) else { return Ok(None) };
-        let renewal = self.office_row::<Renewal>(sale.package.0, renewal.0)?;
+        let Some((package, renewal)) = paid_renewal(self, id)? else { return Ok(None) };
+        let Some(order) = self.stored_order(id)? else { return Ok(None) };
+        let renewal = self.office_row::<Renewal>(package.0, renewal.0)?;
         let has_customer = renewal.as_ref().is_none_or(|row| row.customer.is_some());
         let subscriber = match self.linked_customer(CustomerRecord::Order(id))? {
             Some(customer) if !customer.has_email(&order.buyer.email) => Buyer {
@@ -43,4 +40,16 @@ impl Reader<'_> {
             || (!subscriber.name.is_empty() && is_same_text(&subscriber.name, &order.buyer.name));
         Ok((!subscriber.email.is_empty() && !is_buyer).then_some(subscriber))
     }
+}
+
+/// Returns the renewal that an order pays. An added date counts toward the renewal of its subscription.
+pub(super) fn paid_renewal(
+    rows: &impl CustomerRows,
+    order: OrderId,
+) -> Result<Option<(PackageId, RenewalId)>, FatalError> {
+    let Some(mut sale) = rows.stored_supplement(order)?.package else { return Ok(None) };
+    if let Some(first) = sale.added_to {
+        sale = rows.stored_supplement(first)?.package.unwrap_or(sale);
+    }
+    Ok(sale.renewal.map(|renewal| (sale.package, renewal)))
 }

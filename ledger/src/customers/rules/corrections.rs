@@ -4,6 +4,7 @@
 use crate::apply::LedgerEntry;
 use crate::customers::contact_records::CustomerRecord;
 use crate::customers::identity::{CustomerRows, Match, is_same_text};
+use crate::customers::payers::paid_renewal;
 use crate::ids::OrderId;
 use crate::orders::order::Buyer;
 use crate::store::error::FatalError;
@@ -20,10 +21,11 @@ impl LedgerEntry<'_> {
         let Some(person) = self.linkable_person(CustomerRecord::Order(order))? else { return Ok(()) };
         let known = self.identify(&person, Match::Person)?;
         let name = &person.buyer.name;
-        // An order under another name may be that of a relative who has no e-mail address, or shares the mailbox.
+        // A renewal under another name may be paid by a relative who has no e-mail address, or shares the mailbox.
+        let may_be_payer = !name.is_empty() && paid_renewal(&*self, order)?.is_some();
         let has_customer = known.map_or(has_other_purchases, |customer| {
             customer.owns(&person.buyer)
-                && (name.is_empty() || customer.name.is_empty() || customer.has_name(name))
+                && (!may_be_payer || customer.name.is_empty() || customer.has_name(name))
         });
         let Some(seller) = person.seller.filter(|_seller| has_customer) else { return Ok(()) };
         let id = self.claim_for_own_customer(&person, seller)?;

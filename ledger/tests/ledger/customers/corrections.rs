@@ -110,3 +110,16 @@ fn a_buyer_cannot_correct_their_way_into_a_customer() {
     assert_eq!(shop.all_customers(), customers);
     assert_eq!(shop.customer_in(CustomerRecord::Order(order)), None);
 }
+
+#[test]
+fn an_order_stays_its_customers_own_after_separate_corrections_of_name_and_email() {
+    let mut shop = new_shop();
+    shop.sell_to(1, 0, mistyped(), note("Aisle"));
+    let order = shop.sell_to(0, 0, mistyped(), note("Aisle"));
+    let kind = BuyerChangeKind::Correction { has_other_purchases: true };
+    change(&mut shop, order, Buyer { name: corrected().name, ..mistyped() }, kind, STAFF);
+    change(&mut shop, order, corrected(), BuyerChangeKind::CORRECTION, STAFF);
+    let customer = shop.customer_of(order);
+    assert_eq!(customer.name, mistyped().name);
+    assert!(customer.owns(&shop.order(order).buyer));
+}
