@@ -5,7 +5,7 @@
 use marquee_schema::Stored;
 use serde::Deserialize;
 
-use crate::customers::Customer;
+use crate::customers::{Customer, is_same_text};
 use crate::ids::{CustomerId, OfficeId, OrderId, OrganizationId};
 use crate::orders::order::Buyer;
 use crate::privacy::erasure::ErasureScope;
@@ -38,7 +38,16 @@ impl Donor {
     }
 
     pub(crate) fn belongs_to(&self, customer: &Customer) -> bool {
+        self.belongs_to_named(customer, &customer.name)
+    }
+
+    /// `name` is the customer's current or rejected name. A customer who was created after the handover matches by that
+    /// name and an e-mail address.
+    pub(crate) fn belongs_to_named(&self, customer: &Customer, name: &str) -> bool {
         self.customer.is_some_and(|id| id == customer.id || customer.merged.contains(&id))
+            || (self.seller == Some(customer.seller)
+                && customer.has_email(&self.person.email)
+                && is_same_text(&self.person.name, name))
     }
 
     /// Returns the data that was erased.

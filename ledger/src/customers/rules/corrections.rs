@@ -48,6 +48,15 @@ impl LedgerEntry<'_> {
         let own = self.own_records(&customer)?;
         let Some(corrected) = own.iter().find(|person| person.record == record) else { return Ok(()) };
         if !own.iter().any(|person| is_same_text(&person.buyer.email, &former.email)) {
+            self.rewrite_donors(
+                customer.id.partition(),
+                &|donor| {
+                    donor.belongs_to(&customer)
+                        && donor.person.account.is_none()
+                        && is_same_text(&donor.person.email, &former.email)
+                },
+                &|person| person.email.clone_from(&corrected.buyer.email),
+            )?;
             customer.other_emails.retain(|email| !is_same_text(email, &former.email));
         }
         let is_name_used = own.iter().any(|person| customer.has_name(&person.buyer.name));

@@ -72,7 +72,7 @@ impl LedgerEntry<'_> {
         }
         self.rewrite_donors(
             customer.id.partition(),
-            &|donor| donor.belongs_to(customer) && is_same_text(&donor.person.name, old_name),
+            &|donor| donor.belongs_to_named(customer, old_name) && is_same_text(&donor.person.name, old_name),
             &|person| person.name.clone_from(&customer.name),
         )
     }

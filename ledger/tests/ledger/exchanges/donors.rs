@@ -129,6 +129,28 @@ fn a_donor_follows_their_customers_name_and_email() {
 }
 
 #[test]
+fn a_donor_follows_the_email_of_a_customer_created_after_the_handover() {
+    for is_correction in [false, true] {
+        let (mut theater, order) = order_with_donation(levels::HANDOVERS);
+        let events = vec![(theater.order(order).event, SELLER)];
+        theater.apply(Command::RecordSellers { venue: VENUE, venue_owner: SELLER, events }).unwrap();
+        theater.hand_over(order, "bob");
+        let later = theater.buy(&[1]);
+        let id = theater.link_customer(later).id;
+        let email = "new@example.org".to_owned();
+        if is_correction {
+            let buyer = Buyer { email, ..fixture::guest_buyer("ann") };
+            theater.change_buyer(later, buyer, BuyerChangeKind::CORRECTION);
+        } else {
+            let action = CustomerAction::SetEmail { email, language: String::new() };
+            let command = CustomerCommand::new(SELLER, CustomerRef::Id(id), action);
+            theater.apply(Command::Customer(Box::new(command))).unwrap();
+        }
+        assert_eq!(theater.donor(order).unwrap().email, "new@example.org");
+    }
+}
+
+#[test]
 fn a_donor_follows_their_accounts_email() {
     let (mut theater, order) = order_with_donation(levels::HANDOVERS);
     let donor = Buyer { account: ACCOUNT, ..fixture::guest_buyer("ann") };
