@@ -4,7 +4,7 @@ use super::identity::{CustomerRows, is_same_text};
 use crate::customers::contact::ContactDetails;
 use crate::customers::contact_records::CustomerRecord;
 use crate::ids::{OrderId, PackageId, RenewalId};
-use crate::orders::order::Buyer;
+use crate::orders::order::{Buyer, Order};
 use crate::packages::Renewal;
 use crate::store::error::FatalError;
 use crate::store::read::Reader;
@@ -31,8 +31,7 @@ impl Reader<'_> {
                 account: None,
             },
             Some(_buyer) if has_customer => return Ok(None),
-            // A handover may have given the season ticket away.
-            _ if order.former_secrets().next().is_some() => return Ok(None),
+            _ if is_subscriber_detached(self, &order)? => return Ok(None),
             // The subscriber never had a customer, or the payer's erasure has unlinked the order.
             _ => renewal.map(|row| row.buyer).unwrap_or_default(),
         };
@@ -52,4 +51,10 @@ pub(super) fn paid_renewal(
         sale = rows.stored_supplement(first)?.package.unwrap_or(sale);
     }
     Ok(sale.renewal.map(|renewal| (sale.package, renewal)))
+}
+
+/// A change of buyer below [`RENEWAL_PAYERS`](crate::levels::RENEWAL_PAYERS) may have been a handover, so it counts as one.
+pub(super) fn is_subscriber_detached(rows: &impl CustomerRows, order: &Order) -> Result<bool, FatalError> {
+    let stored = rows.stored_supplement(order.id)?.is_subscriber_detached;
+    Ok(stored.unwrap_or_else(|| order.former_secrets().next().is_some()))
 }

@@ -61,6 +61,12 @@ pub struct OrderSupplement {
     #[stored(since = 23)]
     #[serde(default)]
     pub payer_contact: ContactDetails,
+    /// For an order that pays a renewal, whether it was handed over or its corrected buyer is the subscriber. The person
+    /// in the renewal then gets no copies of notices. `None` until the buyer changes at
+    /// [`RENEWAL_PAYERS`](crate::levels::RENEWAL_PAYERS) or later.
+    #[stored(since = 23)]
+    #[serde(default)]
+    pub(crate) is_subscriber_detached: Option<bool>,
 }
 
 impl OrderSupplement {
@@ -73,6 +79,7 @@ impl OrderSupplement {
         is_subscription_ended: false,
         contact: ContactDetails::EMPTY,
         payer_contact: ContactDetails::EMPTY,
+        is_subscriber_detached: None,
         moved_seats: None,
         attendees: Attendees::NONE,
         customer: None,
@@ -93,6 +100,7 @@ impl OrderSupplement {
             is_subscription_ended: _,
             contact: _,
             payer_contact: _,
+            is_subscriber_detached: _,
             moved_seats: _,
             attendees: _,
             customer: _,
@@ -116,6 +124,7 @@ impl OrderSupplement {
             is_subscription_ended: _,
             contact,
             payer_contact,
+            is_subscriber_detached: _,
             moved_seats: _,
             attendees: _,
             customer,
@@ -145,12 +154,21 @@ impl OrderSupplement {
             is_subscription_ended: _,
             contact,
             payer_contact,
+            is_subscriber_detached,
             moved_seats: _,
             attendees: _,
             customer,
             ended_consents: _,
         } = self;
-        Self { taken_by, package, contact, payer_contact, customer, ..Self::default() }
+        Self {
+            taken_by,
+            package,
+            contact,
+            payer_contact,
+            is_subscriber_detached,
+            customer,
+            ..Self::default()
+        }
     }
 
     /// Returns the fields that another history adopts. That history may have erased the buyer, so they must not
@@ -164,12 +182,20 @@ impl OrderSupplement {
             is_subscription_ended,
             contact: _,
             payer_contact: _,
+            is_subscriber_detached,
             moved_seats,
             attendees: _,
             customer: _,
             ended_consents: _,
         } = self;
-        Self { taken_by, package, is_subscription_ended, moved_seats, ..Self::default() }
+        Self {
+            taken_by,
+            package,
+            is_subscription_ended,
+            is_subscriber_detached,
+            moved_seats,
+            ..Self::default()
+        }
     }
 }
 

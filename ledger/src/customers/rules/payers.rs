@@ -4,10 +4,12 @@
 use crate::apply::LedgerEntry;
 use crate::customers::contact::ContactDetails;
 use crate::customers::contact_records::CustomerRecord;
-use crate::customers::identity::CustomerRows;
+use crate::customers::identity::{CustomerRows, is_same_text};
+use crate::customers::payers::{is_subscriber_detached, paid_renewal};
 use crate::ids::OrderId;
 use crate::levels;
 use crate::orders::order::{Buyer, Order};
+use crate::packages::Renewal;
 use crate::store::error::FatalError;
 
 impl LedgerEntry<'_> {
@@ -23,6 +25,26 @@ impl LedgerEntry<'_> {
             self.store_payer_details(order, &payer.contact)?;
         }
         Ok(())
+    }
+
+    /// Records whether the subscriber still gets copies of an order's notices. Call it before its buyer changes.
+    pub(crate) fn record_payer_change(&mut self, order: &Order, is_handover: bool) -> Result<(), FatalError> {
+        if self.level < levels::RENEWAL_PAYERS {
+            return Ok(());
+        }
+        let Some((package, renewal)) = paid_renewal(&*self, order.id)? else { return Ok(()) };
+        // The renewal keeps the subscriber's mistyped e-mail address, which may belong to a stranger.
+        let is_subscriber = self.office_row::<Renewal>(package.0, renewal.0)?.is_some_and(|row| {
+            if row.buyer.name.is_empty() || order.buyer.name.is_empty() {
+                is_same_text(&row.buyer.email, &order.buyer.email)
+            } else {
+                is_same_text(&row.buyer.name, &order.buyer.name)
+            }
+        });
+        let is_detached = is_handover || is_subscriber || is_subscriber_detached(&*self, order)?;
+        let mut supplement = self.load_supplement(order.id)?;
+        supplement.is_subscriber_detached = Some(is_detached);
+        self.save_supplement(order.id, &supplement)
     }
 
     /// Like [`adopt_contact`](Self::adopt_contact), for the payer's details.

@@ -70,6 +70,7 @@ impl LedgerEntry<'_> {
     ) -> Result<(), FatalError> {
         let BuyerChange { buyer, secret, reason, by, .. } = change;
         let effects = change.effects(&order.buyer);
+        self.record_payer_change(&order, effects.deletes_contact)?;
         if change.kind == Some(BuyerChangeKind::Handover) {
             self.keep_donor(&order, buyer)?;
         }

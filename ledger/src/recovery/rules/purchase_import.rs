@@ -79,6 +79,8 @@ impl LedgerEntry<'_> {
             supplement = OrderSupplement { customer: None, ..rows.supplement.clone() };
         }
         supplement.is_subscription_ended |= rows.supplement.is_subscription_ended;
+        supplement.is_subscriber_detached =
+            supplement.is_subscriber_detached.max(rows.supplement.is_subscriber_detached);
         supplement.moved_seats = rows.supplement.moved_seats.clone().or(supplement.moved_seats);
         if supplement.moved_seats != self.load_supplement(order.id)?.moved_seats {
             self.package_changes.adopted_moves.insert(order.id);

@@ -27,6 +27,12 @@ fn renew(subscribers: ContactInput, payer: Buyer) -> (Shop, OrderId) {
     (shop, order)
 }
 
+fn change_buyer(shop: &mut Shop, order: OrderId, buyer: Buyer, kind: BuyerChangeKind) {
+    let by = Some(AccountId(7));
+    let change = BuyerChange { order, buyer, secret: Secret(5), reason: String::new(), by, kind: Some(kind) };
+    shop.apply(Command::ChangeBuyer(change)).unwrap();
+}
+
 fn payers_note(shop: &Shop, order: OrderId) -> String {
     shop.0.read(|reader| reader.payer_details(order)).unwrap().note.text
 }
@@ -67,16 +73,7 @@ fn a_subscriber_who_pays_gets_no_copy_even_after_a_handover() {
     assert_eq!(notified(&shop, order), None);
     let (mut shop, order) = renew(note("#jo#"), buyer("Jo Smith", SUBSCRIBER));
     assert_eq!(notified(&shop, order), None);
-    let by = Some(AccountId(7));
-    let change = BuyerChange {
-        order,
-        buyer: ann(),
-        secret: Secret(5),
-        reason: String::new(),
-        by,
-        kind: Some(BuyerChangeKind::Handover),
-    };
-    shop.apply(Command::ChangeBuyer(change)).unwrap();
+    change_buyer(&mut shop, order, ann(), BuyerChangeKind::Handover);
     assert_eq!(notified(&shop, order), None);
 }
 
@@ -84,16 +81,26 @@ fn a_subscriber_who_pays_gets_no_copy_even_after_a_handover() {
 fn correcting_the_payer_does_not_give_their_email_to_the_subscriber() {
     for email in ["", SUBSCRIBER] {
         let (mut shop, order) = renew(note("#jo#"), buyer("Kai Smith", email));
-        let change = BuyerChange {
-            order,
-            buyer: buyer("Kai Smith", "kai@example.org"),
-            secret: Secret(5),
-            reason: String::new(),
-            by: Some(AccountId(7)),
-            kind: Some(BuyerChangeKind::CORRECTION),
-        };
-        shop.apply(Command::ChangeBuyer(change)).unwrap();
+        change_buyer(&mut shop, order, buyer("Kai Smith", "kai@example.org"), BuyerChangeKind::CORRECTION);
         assert_eq!(shop.customer_of(order).emails().collect::<Vec<_>>(), [SUBSCRIBER]);
         assert_eq!(notified(&shop, order).as_deref(), Some(SUBSCRIBER));
     }
+}
+
+#[test]
+fn a_subscriber_without_a_customer_record_is_notified_until_a_handover() {
+    let (mut shop, order) = renew(ContactInput::default(), buyer("Kai Smith", "kai@exmaple.org"));
+    change_buyer(&mut shop, order, buyer("Kai Smith", "kai@example.org"), BuyerChangeKind::CORRECTION);
+    assert_eq!(notified(&shop, order).as_deref(), Some(SUBSCRIBER));
+    for kind in [BuyerChangeKind::Handover, BuyerChangeKind::CORRECTION] {
+        change_buyer(&mut shop, order, ann(), kind);
+        assert_eq!(notified(&shop, order), None);
+    }
+}
+
+#[test]
+fn a_corrected_subscriber_gets_no_copy_at_their_old_email() {
+    let (mut shop, order) = renew(ContactInput::default(), buyer("Jo Smith", SUBSCRIBER));
+    change_buyer(&mut shop, order, buyer("Joe Smith", "joe@example.org"), BuyerChangeKind::CORRECTION);
+    assert_eq!(notified(&shop, order), None);
 }
