@@ -46,6 +46,8 @@ struct ChangeBuyerPage {
     name: String,
     email: String,
     reason: String,
+    /// The ids of the exchanged or added dates that staff unchecked in an earlier review.
+    unchecked: Vec<String>,
     faults: Vec<(&'static str, String)>,
     review: Option<BuyerChangeReview>,
     request: String,
@@ -195,6 +197,9 @@ fn build_page(
     let faults = names.into_iter().filter_map(|name| Some((name, form.errors.message_for(name, localizer)?)));
     let is_transferable = |index| order.permits(Action::Transfer, Party::Buyer, index, false).is_ok();
     let has_transfers = (0..order.tickets.len()).any(is_transferable);
+    let checked = fields.get_all("also");
+    let mut unchecked = fields.get_all("listed");
+    unchecked.retain(|id| !checked.contains(id));
     ChangeBuyerPage {
         frame: organizer.order_page_layout(),
         trail,
@@ -208,6 +213,7 @@ fn build_page(
         name: fields.get("name"),
         email: fields.get("email"),
         reason: fields.get("reason"),
+        unchecked,
         faults: faults.collect(),
         review,
         request: random_token(),
@@ -334,6 +340,10 @@ fn format_buyer(buyer: &Buyer) -> String {
 }
 
 impl ChangeBuyerPage {
+    fn is_checked(&self, id: &str) -> bool {
+        !self.unchecked.iter().any(|other| other == id)
+    }
+
     /// Returns the validation error of a field.
     fn field_error(&self, name: &str) -> Option<&str> {
         self.faults.iter().find(|(known, _)| *known == name).map(|(_, fault)| fault.as_str())
