@@ -62,7 +62,7 @@ pub struct PersonSales {
     /// The lowercase e-mail addresses of their customer records.
     pub(super) emails: Vec<String>,
     pub(super) contact: ContactDetails,
-    /// Whether so many names use their e-mail address that each is another person. Unset for a customer.
+    /// Whether more than `MAX_SHARING` names use their e-mail address, so that each is another person. Unset for a customer.
     pub(super) has_placeholder: bool,
 }
 
