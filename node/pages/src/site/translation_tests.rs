@@ -347,14 +347,11 @@ fn no_message_is_unused() {
         .flat_map(|(_path, text)| literals_after(text, ".word("))
         .map(|prefix| format!("{prefix}-"))
         .collect();
+    let quoted: BTreeSet<_> = sources.iter().flat_map(|(_path, text)| text.split('"')).collect();
     for key in message_shapes(Language::English).keys() {
-        let quoted = format!("\"{key}\"");
         let is_made = DYNAMIC_KEY_PREFIXES.iter().any(|made| key.starts_with(made))
             || words.iter().any(|prefix| key.starts_with(prefix.as_str()));
-        assert!(
-            is_made || sources.iter().any(|(_path, text)| text.contains(&quoted)),
-            "{key} is used nowhere"
-        );
+        assert!(is_made || quoted.contains(key.as_str()), "{key} is used nowhere");
     }
 }
 
