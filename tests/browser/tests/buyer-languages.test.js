@@ -154,7 +154,7 @@ for (const [language, total] of /** @type {const} */ ([["fr", /2\s080,00\s\$US/]
     for (const size of ["a4", "home", "receipt"]) {
       const pdf = await context.request.get(`${new URL(page.url()).pathname}/tickets.pdf?size=${size}`, { headers: { "accept-language": language } });
       const text = execFileSync("pdftotext", ["-", "-"], { input: await pdf.body() }).toString();
-      assert.match(text, /lundi 1 juin 2099|segunda-feira, 1 de junho de 2099/);
+      assert.match(text, /lundi 1er juin 2099|segunda-feira, 1 de junho de 2099/);
       read(`the ${size} ticket`, text);
     }
     await emailsTo(node.mail, email, 1);
