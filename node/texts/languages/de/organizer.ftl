@@ -263,6 +263,8 @@ org-series-existing-window = { $count ->
    *[other] { $count } Termine bestehen bereits. Nur ihr Einlasszeitraum ändert sich.
 }
 org-series-except = Außer am
+org-series-except-ranges = Außer in den Zeiträumen
+org-series-except-ranges-hint = Zum Beispiel: 24.12.2027 – 26.12.2027, 1.7.2028 – 14.7.2028
 org-sale = Verkauf
 org-doors-before = Einlass, Minuten davor
 org-sale-ends-before = Verkaufsende, Minuten davor

@@ -263,6 +263,8 @@ org-series-existing-window = { $count ->
    *[other] { $count } performances already exist. Only their admission window changes.
 }
 org-series-except = Skip dates
+org-series-except-ranges = Skip date ranges
+org-series-except-ranges-hint = For example: 2027-12-24 – 2027-12-26, 2028-07-01 – 2028-07-14
 org-sale = Sales period
 org-doors-before = Doors open (minutes before the start)
 org-sale-ends-before = Sales end (minutes before the start)

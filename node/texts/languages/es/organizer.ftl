@@ -263,6 +263,8 @@ org-series-existing-window = { $count ->
    *[other] { $count } funciones ya existen. Solo cambia su franja de acceso.
 }
 org-series-except = Pero no el
+org-series-except-ranges = Ni en estos períodos
+org-series-except-ranges-hint = Por ejemplo: 24/12/2027 – 26/12/2027, 17/7/2028 – 31/7/2028
 org-sale = Venta
 org-doors-before = Puertas, minutos antes
 org-sale-ends-before = Fin de venta, minutos antes

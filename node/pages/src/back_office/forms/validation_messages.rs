@@ -170,6 +170,8 @@ const MESSAGE_PATTERNS: &[(&str, &str, &[&str])] = &[
     ("* is not in the calendar", "org-fault-no-such-day", &["word"]),
     ("* falls on another day of the week", "org-fault-weekday", &["word"]),
     ("* reads as two times: write only the first", "org-fault-span", &["word"]),
+    ("* ends before it begins", "org-fault-backward-range", &["word"]),
+    ("* is not between the first and the last day", "org-fault-outside-period", &["word"]),
     ("* is a spreadsheet's number for a day: *", "org-fault-no-day", &["word"]),
     ("write at least one time, such as 19:30", "org-fault-no-times", &[]),
     ("choose at least one day of the week", "org-fault-no-weekday", &[]),
