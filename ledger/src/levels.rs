@@ -246,6 +246,9 @@ pub const BOUNDED_SHARING: Level = Level(23);
 /// gets copies of the notices.
 pub const RENEWAL_PAYERS: Level = Level(23);
 
+/// From this feature level on, canceling a performance notifies the recipients of its payment links.
+pub const RESERVATION_NOTICES: Level = Level(23);
+
 /// From this feature level on, a change of buyer states its [kind](crate::orders::buyer_change::BuyerChangeKind).
 pub const HANDOVERS: Level = Level(23);
 

@@ -54,6 +54,7 @@ email-payment-link = Payez vos billets : { $title }
 email-payment-link-words = Le guichet vous a réservé ces billets. Sans paiement avant le { $when }, ils sont remis en vente.
 email-payment-link-action = Payer maintenant
 email-payment-link-foot = Si vous n’avez pas commandé ces billets, vous pouvez ignorer cet e-mail.
+email-reservation-canceled-words = Le guichet vous avait réservé des billets pour cette représentation. Ils ne vous ont pas été facturés et ne peuvent plus être payés. Si votre lien de paiement comprend d’autres représentations, il reste valable pour celles-ci.
 letter-reissued = Vos nouveaux billets : { $title }
 letter-reissued-words = La banque a rétabli le paiement : vos billets sont de nouveau valables. Ils ont de nouveaux codes ; les anciens exemplaires ne fonctionnent plus.
 letter-blocked = Billet suspendu : { $title }

@@ -54,6 +54,7 @@ email-payment-link = Pague seus ingressos: { $title }
 email-payment-link-words = A bilheteria reservou estes ingressos para você. Se não forem pagos até { $when }, eles voltam à venda.
 email-payment-link-action = Pagar agora
 email-payment-link-foot = Se você não pediu estes ingressos, ignore este e-mail.
+email-reservation-canceled-words = A bilheteria havia reservado ingressos para você nesta sessão. Eles não foram cobrados e não podem mais ser pagos. Se o seu link de pagamento incluir outras sessões, ele continua valendo para elas.
 letter-reissued = Seus novos ingressos: { $title }
 letter-reissued-words = O banco reverteu o estorno, e seus ingressos voltaram a valer. Eles têm novos códigos; as cópias anteriores não funcionam mais.
 letter-blocked = Ingresso suspenso: { $title }
