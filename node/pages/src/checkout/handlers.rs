@@ -337,7 +337,10 @@ pub(crate) async fn release_hold(
         return release(&page_context, &basket, &earlier, &checkout_path(&[line.id])).await;
     }
     let released: Vec<HoldId> = basket.set_of(line).iter().map(|line| line.id).collect();
-    let next = if remove.is_some() {
+    let next = if page_context.app.selling.is_waitlist_offer(line.hold.performance, line.id)? {
+        // That page confirms that the party has left the list.
+        format!("/waitlist/{}", line.hold.performance)
+    } else if remove.is_some() {
         checkout_path(basket.ids().into_iter().find(|hold| !released.contains(hold)).as_slice())
     } else if let Some(replacement) = &line.hold.exchange {
         format!("/bookings/{}/exchange", replacement.order)

@@ -70,6 +70,8 @@ struct CheckoutPage {
     /// Set for an exchange, which takes no buyer details and no choices.
     exchange: Option<ExchangeReview>,
     is_phone_order: bool,
+    /// Whether the hold is a waitlist offer. Releasing it ends the party's entry.
+    is_offer: bool,
     can_change: bool,
     lines: Vec<LineView>,
     donation: Option<DonationView>,
@@ -295,6 +297,7 @@ async fn build_page(
         ),
         exchange: ExchangeReview::new(page_context, hold, false)?,
         is_phone_order: hold.is_reservation(),
+        is_offer: selling.is_waitlist_offer(hold.performance, basket.id)?,
         can_change: can_change(hold),
         lines,
         donation: DonationView::new(page_context, basket, form, &feedback),

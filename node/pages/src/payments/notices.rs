@@ -121,6 +121,17 @@ pub(crate) fn build_payment_notice(
     }
 }
 
+/// Explains a failed payment whose hold a later order has taken.
+pub(crate) fn build_reordered_notice(texts: Texts) -> PaymentNotice {
+    PaymentNotice {
+        kind: "",
+        title: texts.t("payment-declined"),
+        words: texts.t("payment-reordered-words").into_owned(),
+        link: Some(NextStepLink { href: "/bookings".to_owned(), name: texts.t("my-bookings") }),
+        card_code: None,
+    }
+}
+
 /// Explains the amounts that are still open: the `invoiced` one, and each kind of owed refund.
 pub(crate) fn build_balance_notices(
     texts: Texts,

@@ -7,10 +7,12 @@ use marquee_http::extract::Id;
 use marquee_ledger::PerformanceId;
 use marquee_ledger::catalog::terms::PerformanceStatus;
 use marquee_services::catalog::REASON_CHARS_MAX;
+use marquee_services::checkout::guest_list::{self, ListedGuest};
 use marquee_services::problem::Problem;
 use marquee_services::reports::figures::SeatStatusCounts;
 use marquee_services::sales::PerformanceDetails;
 use marquee_state::catalog::command::Action;
+use marquee_state::organizations::{Permission, Resource};
 
 use crate::back_office::access::OrganizerContext;
 use crate::back_office::forms::form::{Field, FieldGroup, FormValues, FormView, first_pointer_segment};
@@ -18,6 +20,9 @@ use crate::back_office::forms::form_state::FormState;
 use crate::back_office::view_models::{Breadcrumb, format_amounts};
 use crate::site::error_pages::ProblemView;
 use crate::site::page_context::{NavItem, PageLayout, PostedForm, redirect_to};
+
+/// The most names that the preview lists.
+const LISTED_NAMES_MAX: usize = 200;
 
 #[derive(Template)]
 #[template(path = "refunds/staff/calling_off.html")]
@@ -34,6 +39,10 @@ struct CancelPerformancePage {
     held: String,
     /// The warning that unpaid baskets lose their seats at other performances too.
     unpaid_baskets: Option<String>,
+    /// The number of orders without an e-mail address. 0 if the member may not view orders.
+    unreachable_count: usize,
+    /// Those of them that have a name.
+    unreachable_guests: Vec<ListedGuest>,
     is_anybody_affected: bool,
     form: FormView,
 }
@@ -101,6 +110,13 @@ async fn build_page(
     {
         takings.set_refunds(refunds);
     }
+    let mut unreachable_guests = Vec::new();
+    if organizer.is_allowed(Permission::ViewOrders, Resource::Performance(performance.id)) {
+        unreachable_guests = guest_list::list_without_email(&organizer.context(), performance.id).await?;
+    }
+    let unreachable_count = unreachable_guests.len();
+    unreachable_guests.retain(|guest| !guest.order.buyer.name.is_empty());
+    unreachable_guests.truncate(LISTED_NAMES_MAX);
     let counts = organizer
         .app
         .selling
@@ -130,6 +146,8 @@ async fn build_page(
         held: localizer.format_number(held.into()),
         unpaid_baskets: (unpaid_baskets > 0)
             .then(|| localizer.count("org-call-off-unpaid-baskets", unpaid_baskets as u64)),
+        unreachable_count,
+        unreachable_guests,
         is_anybody_affected: takings.booked > 0 || takings.waiting > 0 || held > 0,
         form: form
             .with_hidden_field("version", form_state.fields.get("version"))

@@ -505,6 +505,11 @@ impl PageContext {
         self.scoped_cookie(TICKET_COOKIE, &guest_tokens::encode(secret), &format!("/tickets/{ticket}"))
     }
 
+    /// Builds the header that deletes the cookie of [`ticket_cookie`](Self::ticket_cookie).
+    pub(crate) fn expired_ticket_cookie(&self, ticket: TicketId) -> Option<HeaderValue> {
+        self.cookie_with_max_age(0, TICKET_COOKIE, "", &format!("/tickets/{ticket}"))
+    }
+
     /// Builds the cookie that lets a checkout link to its performance after the ledger has dropped the
     /// expired hold.
     pub(crate) fn held_performance_cookie(

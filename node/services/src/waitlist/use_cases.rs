@@ -155,6 +155,29 @@ pub async fn load_party(
     Ok(*offers::fetch_entry(node.replica(), id, token).await?.ok_or_else(entry_ended)?)
 }
 
+/// Returns the signed-in account's entries, for one performance or for all. They include their tokens, so an account
+/// whose e-mail address is unverified has none. A seller's host returns only that seller's entries.
+///
+/// # Errors
+/// If a group does not respond.
+#[compile_once]
+pub async fn own_entries(
+    context: &RequestContext,
+    only: Option<PerformanceId>,
+) -> Result<Vec<(PerformanceId, EntryStatus)>, Problem> {
+    let Some(id) = context.account_id() else { return Ok(Vec::new()) };
+    let replica = context.replica();
+    let account = replica.context().account(replica.id(), id).await?;
+    let Some(account) = account.filter(|account| account.address.is_proved) else { return Ok(Vec::new()) };
+    let mut entries = offers::find_entries(replica, &account.email, only).await?;
+    if let Some(host) = &context.seller_host {
+        entries.retain(|(performance, _status)| {
+            context.selling().seller_id(*performance) == Some(host.organization)
+        });
+    }
+    Ok(entries)
+}
+
 /// Deletes the entry to which `token` gives access, if it exists, and declines its offer.
 ///
 /// # Errors

@@ -178,7 +178,9 @@ async fn staff_transfer_one_date_and_refund_the_remaining_ones_with_one_email() 
     let mut agent = signed_in_browser(&show.house, STRANGER, &[Role::Support]);
     let withdrawn =
         post(&mut agent, &path.replace("/organizer", "/support"), &[("withdraw", ticket.as_str())]).await;
-    assert!(!body_text(&agent.follow(&withdrawn).await).contains("transfer-pending"));
+    let page = agent.follow(&withdrawn).await;
+    assert_shows(&page, 200, &["The ticket has a new code"]);
+    assert!(!body_text(&page).contains("transfer-pending"));
 
     let path = format!("{order}/refund");
     assert_shows(&seller.get(&path).await, 200, &["This date", "2 upcoming performances"]);

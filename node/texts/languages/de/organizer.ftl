@@ -293,7 +293,11 @@ org-cancelled-all-refunded = Alle Bestellungen sind storniert, und keine Erstatt
 
 org-call-off = Termin absagen
 org-call-off-words = Es wird nichts mehr verkauft, und alle bekommen alles zurück, was auch immer vereinbart war. Das lässt sich nicht rückgängig machen.
-org-call-off-follow-up = Sie können den Gästen auch danach noch schreiben. Reservierungen bleiben mit Telefonnummer auf der Seite des Termins, damit Sie dort anrufen können.
+org-call-off-follow-up = Sie können den Gästen auch danach noch schreiben. Reservierungen bleiben mit Telefonnummer auf der Seite des Termins, damit Sie dort anrufen können. Wer einen Zahlungslink erhalten hat, bekommt auch eine E-Mail.
+org-call-off-unreachable = { $count ->
+    [one] Eine Bestellung hat keine E-Mail-Adresse. Dieser Gast wird nicht benachrichtigt; bitte informieren Sie ihn selbst.
+   *[other] { $count } Bestellungen haben keine E-Mail-Adresse. Diese Gäste werden nicht benachrichtigt; bitte informieren Sie sie selbst.
+}
 org-call-off-unpaid-baskets = { $count ->
     [one] { $count } unbezahlter Kauf per Überweisung enthält weitere Vorstellungen. Er endet ganz: Auch diese Tickets werden freigegeben und müssen neu bestellt werden.
    *[other] { $count } unbezahlte Käufe per Überweisung enthalten weitere Vorstellungen. Sie enden ganz: Auch diese Tickets werden freigegeben und müssen neu bestellt werden.
@@ -665,6 +669,7 @@ org-transfer-tickets = Diese Tickets weitergeben
 org-transfer-send = Tickets weitergeben
 org-transfer-back = Zurück zur Bestellung
 org-transfer-link = Link zum Annehmen des Tickets, falls die E-Mail nicht ankommt
+org-transfer-canceled = Die Weitergabe wurde abgebrochen. Das Ticket hat einen neuen Code, und frühere Exemplare des Käufers gelten nicht mehr. Senden Sie die Tickets auf der Seite der Bestellung erneut.
 org-transfer-used = Dieses Ticket wurde bereits zum Einlass benutzt und kann nicht weitergegeben werden.
 org-transfer-held = Dieses Ticket wurde bereits weitergegeben. Sein Inhaber kann es über den eigenen Link weitergeben.
 org-transfer-no-ticket = Diese Bestellung hat kein gültiges Ticket. Unbezahlte Tickets, Gutscheine und Mehrfachkarten lassen sich nicht weitergeben.

@@ -157,6 +157,7 @@ subscribers-without-ticket = { $count ->
 }
 subscribers-release-date = Alle freigehaltenen Plätze dieses Termins freigeben
 subscribers-release-date-words = Die Plätze gehen in den freien Verkauf, außer sie sind reserviert oder warten auf eine Verlängerung. Das lässt sich nicht rückgängig machen.
+subscribers-release-seats-words = Wenn Sie die Plätze freigeben, gehen sie für diese Vorstellung in den freien Verkauf.
 subscribers-date-kept = Plätze freigehalten
 subscribers-date-taken = Plätze vergeben
 subscribers-date-reserved = An der Kasse reserviert

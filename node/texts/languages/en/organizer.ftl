@@ -293,7 +293,11 @@ org-cancelled-all-refunded = All orders are canceled, and no refunds are outstan
 
 org-call-off = Cancel this performance
 org-call-off-words = Sales will stop and all buyers will be refunded in full, regardless of your cancellation policy. This cannot be undone.
-org-call-off-follow-up = You can still e-mail the ticket holders afterward. Reservations stay on the performance’s page with their phone numbers, so that you can call those customers.
+org-call-off-follow-up = You can still e-mail the ticket holders afterward. Reservations stay on the performance’s page with their phone numbers, so that you can call those customers. Those who were sent a payment link also get an e-mail.
+org-call-off-unreachable = { $count ->
+    [one] One order has no e-mail address. Its guest will not be notified, so contact them yourself.
+   *[other] { $count } orders have no e-mail address. Their guests will not be notified, so contact them yourself.
+}
 org-call-off-unpaid-baskets = { $count ->
     [one] { $count } unpaid purchase by bank transfer includes other performances. It ends as a whole, so the buyer loses those tickets too and must order them again.
    *[other] { $count } unpaid purchases by bank transfer include other performances. Each ends as a whole, so the buyers lose those tickets too and must order them again.
@@ -665,6 +669,7 @@ org-transfer-tickets = Tickets to transfer
 org-transfer-send = Transfer tickets
 org-transfer-back = Back to the order
 org-transfer-link = Link for accepting the ticket, in case the e-mail does not arrive
+org-transfer-canceled = The transfer was canceled. The ticket has a new code, and the buyer’s earlier copies no longer work. Send the tickets again from the order’s page.
 org-transfer-used = This ticket was already used for entry, so it cannot be transferred.
 org-transfer-held = This ticket was already transferred. Its holder can pass it on from their own link.
 org-transfer-no-ticket = This order has no valid ticket to transfer. Unpaid tickets, gift cards and passes cannot be transferred.

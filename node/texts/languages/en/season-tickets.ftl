@@ -157,6 +157,7 @@ subscribers-without-ticket = { $count ->
 }
 subscribers-release-date = Release all kept seats on this date
 subscribers-release-date-words = The seats go on general sale, except for those that are reserved or await a renewal. This cannot be undone.
+subscribers-release-seats-words = If you release the seats, they go on general sale for this performance.
 subscribers-date-kept = Seats kept
 subscribers-date-taken = Seats taken
 subscribers-date-reserved = Reserved at the till

@@ -293,7 +293,11 @@ org-cancelled-all-refunded = Todos los pedidos están cancelados y no queda ning
 
 org-call-off = Cancelar la función
 org-call-off-words = Se detendrá la venta y se reembolsará el importe íntegro a todos, sea cual sea la política de cancelación. No se puede deshacer.
-org-call-off-follow-up = Después podrá seguir escribiendo a quienes tenían entradas. Las reservas permanecen en la página de la función con su teléfono, para que pueda llamar a esos clientes.
+org-call-off-follow-up = Después podrá seguir escribiendo a quienes tenían entradas. Las reservas permanecen en la página de la función con su teléfono, para que pueda llamar a esos clientes. Quienes recibieron un enlace de pago reciben también un correo.
+org-call-off-unreachable = { $count ->
+    [one] Un pedido no tiene dirección de correo. No se avisará a esa persona; contacte usted con ella.
+   *[other] { $count } pedidos no tienen dirección de correo. No se avisará a esas personas; contacte usted con ellas.
+}
 org-call-off-unpaid-baskets = { $count ->
     [one] { $count } compra por transferencia sin pagar incluye otras funciones. Finaliza por completo, así que el comprador pierde también esas entradas y debe volver a pedirlas.
    *[other] { $count } compras por transferencia sin pagar incluyen otras funciones. Finalizan por completo, así que los compradores pierden también esas entradas y deben volver a pedirlas.
@@ -668,6 +672,7 @@ org-transfer-tickets = Entradas que se ceden
 org-transfer-send = Ceder las entradas
 org-transfer-back = Volver al pedido
 org-transfer-link = Enlace para aceptar la entrada, por si el correo no llega
+org-transfer-canceled = Se ha cancelado la cesión. La entrada tiene un código nuevo y las copias anteriores del comprador ya no sirven. Vuelva a enviar las entradas desde la página del pedido.
 org-transfer-used = Esta entrada ya se usó para entrar, así que no se puede ceder.
 org-transfer-held = Esta entrada ya se cedió. Su titular puede cederla desde su propio enlace.
 org-transfer-no-ticket = Este pedido no tiene ninguna entrada válida. Las entradas sin pagar, las tarjetas regalo y los bonos no se pueden ceder.

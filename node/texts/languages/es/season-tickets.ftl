@@ -157,6 +157,7 @@ subscribers-without-ticket = { $count ->
 }
 subscribers-release-date = Liberar todas las butacas guardadas de esta fecha
 subscribers-release-date-words = Las butacas salen a la venta general, salvo las reservadas o pendientes de renovación. No se puede deshacer.
+subscribers-release-seats-words = Si libera las butacas, salen a la venta general para esta función.
 subscribers-date-kept = Butacas guardadas
 subscribers-date-taken = Butacas ocupadas
 subscribers-date-reserved = Reservado en la taquilla

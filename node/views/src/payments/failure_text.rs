@@ -17,6 +17,13 @@ pub const fn has_failed_payment(order: &Order) -> bool {
     )
 }
 
+/// Returns whether the order only records a failed attempt to pay, which a buyer's lists omit. A missed bank transfer is
+/// listed, because the buyer has its payment instructions and may have paid.
+#[must_use]
+pub fn is_failed_attempt(order: &Order) -> bool {
+    has_failed_payment(order) && !order.is_paid_by_transfer()
+}
+
 /// States why a payment failed, and what the buyer can do about it.
 pub fn describe_payment_failure(texts: Texts, payment: &PaymentStatus) -> Cow<'static, str> {
     let code = if let PaymentStatus::Declined { code, .. } = payment { code.as_str() } else { "" };
