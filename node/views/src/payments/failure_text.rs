@@ -50,10 +50,13 @@ fn text_key(code: &str) -> &'static str {
             "payment-failure-abandoned"
         }
         "action_not_supported"
+        | "card_not_supported"
+        | "currency_not_supported"
         | "invalid_card_type"
         | "payment_method_unactivated"
         | "three_d_secure_authentication_not_supported" => "payment-failure-method",
         "gateway_unreachable"
+        | "issuer_not_available"
         | "payment_method_not_available"
         | "payment_method_provider_timeout"
         | "processing_error" => "payment-failure-temporary",
@@ -79,6 +82,7 @@ mod tests {
             (Language::Spanish, "expired_card", "La tarjeta ha caducado."),
             (Language::English, "incorrect_cvc", "security code"),
             (Language::English, "payment_intent_authentication_failure", "Your bank could not confirm"),
+            (Language::English, "card_not_supported", "cannot be used here"),
             (Language::English, "canceled", "was not completed"),
             (Language::English, "a_future_code", "could not be processed"),
         ] {
