@@ -107,6 +107,19 @@ async fn party_of_four_buys_the_seats_that_another_party_declined() {
     let accepted = phone.get(&first_link(&email)).await;
     let checkout = phone.follow(&accepted).await;
     assert_page(&checkout, 200, "Checkout");
+    let buyer = [("method", "card_declined"), ("email", "bob@example.com"), ("name", "Bob Baker")];
+    Box::pin(phone.submit(&checkout, accepted.header("location"), &buyer)).await;
+    let checkout = phone.follow(&accepted).await;
+    assert_eq!(field_value(&checkout, "email"), "bob@example.com");
+
+    // Somebody else who has the link and the order's id does not see the details.
+    let mut friend = Browser::new(&show.house);
+    friend.cookies.insert("marquee_paid".to_owned(), phone.cookies["marquee_paid"].clone());
+    let forwarded = friend.get(&first_link(&email)).await;
+    let page = friend.follow(&forwarded).await;
+    assert_page(&page, 200, "Checkout");
+    assert_eq!(field_value(&page, "email"), "");
+
     let buyer = [("method", "card_ok"), ("email", "bob@example.com"), ("name", "Bob Baker")];
     let paid = phone.submit(&checkout, accepted.header("location"), &buyer).await;
     assert_eq!(body_text(&phone.follow(&paid).await).matches("data-testid=\"qr\"").count(), 4);
