@@ -256,7 +256,8 @@ async fn build_page(
     let order_lines: Vec<_> = priced.iter().flat_map(hold_lines).cloned().collect();
     let total: i64 = priced.iter().map(Hold::total).sum();
     let amount_due = cards.rest;
-    let frame = page_context.event_layout(NavItem::Events, &details.event);
+    let mut frame = page_context.event_layout(NavItem::Events, &details.event);
+    frame.checkout = Some(basket.id);
     let program = if frame.is_marketplace() {
         format!("/venues/{}", details.performance.venue)
     } else {

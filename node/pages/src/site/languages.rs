@@ -1,8 +1,10 @@
 //! `/language`: selects the page language.
 
 use axum::http::header;
-use axum::response::Response;
+use axum::response::{IntoResponse, Redirect, Response};
 use marquee_http::credentials::cookies;
+use marquee_http::extract::Query;
+use marquee_ledger::HoldId;
 use marquee_services::problem::Problem;
 use marquee_texts::Locale;
 use serde::Deserialize;
@@ -18,14 +20,26 @@ pub(crate) struct LanguageForm {
     back: String,
 }
 
+#[derive(Default, Deserialize)]
+#[serde(default)]
+pub(crate) struct LanguageQuery {
+    /// The id of a hold, if the body is the form of its checkout.
+    checkout: String,
+}
+
 /// Stores the language in a cookie and redirects back.
 pub(crate) async fn set_language(
     page_context: PageContext,
+    Query(query): Query<LanguageQuery>,
     posted: PostedForm<LanguageForm>,
 ) -> Result<Response, Problem> {
     let locale = Locale::by_tag(&posted.form.lang)
         .ok_or_else(|| Problem::invalid("/lang", "choose one of the languages shown"))?;
-    let mut response = redirect_to(safe_redirect_path(&posted.form.back));
+    let mut response = match query.checkout.parse::<HoldId>() {
+        // After a 307, the browser posts the same form again, so the checkout shows everything that was typed.
+        Ok(hold) => Redirect::temporary(&format!("/checkout/{hold}/changes")).into_response(),
+        Err(_) => redirect_to(safe_redirect_path(&posted.form.back)),
+    };
     let cookie = cookies::language_cookie(&page_context.app, locale.tag());
     response.headers_mut().extend(cookie.map(|cookie| (header::SET_COOKIE, cookie)));
     Ok(response)
