@@ -332,6 +332,43 @@ async fn subscribers_are_invited_and_reminded_until_they_renew_or_decline() {
 }
 
 #[tokio::test]
+async fn a_renewal_without_a_price_is_a_conflict_and_is_invited_once_it_has_one() {
+    let (show, catcher) = start_with_mail().await;
+    let season = Season::new(&show, json!({})).await;
+    let both = [IMPORTING[0], IMPORTING[1], ("price.floor.adult", "24")];
+    let package = season.create(&both).await;
+    let file = "Name;E-mail;Row;Seat;Area\nAda;ada@example.com;A;1;\nDi;di@example.com;;;Floor\n";
+    assert_eq!(season.import(&package, "", file).await["error_count"], 0);
+    let form = format!("/organizer{package}");
+    assert_shows(&season.save(&form, &[both[0], both[1], both[2], ("price.best.adult", "")]).await, 303, &[]);
+
+    let mut seller = organizer_browser(&show.house);
+    let renewals = format!("{form}/renewals");
+    post(&mut seller, &renewals, &[("step", "invite")]).await;
+    wait_until(async || {
+        body_text(&organizer_browser(&show.house).get(&renewals).await).contains(">Invited<")
+    })
+    .await;
+    let conflicts = seller.get(&format!("{renewals}?status=conflict")).await;
+    assert_shows(
+        &conflicts,
+        200,
+        &["count-conflict\">1<", "has no price in this series", "no invitation is sent"],
+    );
+    assert!(!body_text(&conflicts).contains(">Invited<"));
+    let ada = field_value(&conflicts, "renewal");
+    assert_eq!(
+        post(&mut seller, &renewals, &[("step", "resend"), ("renewal", ada.as_str())]).await.status,
+        422
+    );
+
+    assert_shows(&season.save(&form, &both).await, 303, &[]);
+    let invitation = wait_for_email(&catcher, "ada@example.com", "Renew your seats: Fridays").await;
+    assert!(invitation.contains("row A, seat 1 · Adult, $72.00"), "{invitation}");
+    show.close().await;
+}
+
+#[tokio::test]
 async fn imported_subscribers_can_export_and_erase_their_data() {
     let (show, catcher) = start_with_mail().await;
     let season = Season::new(&show, json!({})).await;
