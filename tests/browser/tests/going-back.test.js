@@ -260,7 +260,7 @@ test("dates: one, many, changed, moved and called off", async () => {
   await page.getByTestId("preview-count").waitFor();
   assert.equal((await dates("2099-07")).length, 5, "the series is made once");
 
-  // Moved: gone back from and sent again, it stays where it is.
+  // Moved: gone back from and reloaded, it is not offered again.
   await page.goto(`${performance}/reschedule`);
   await page.locator("[name=starts_at]").first().fill("2099-06-03T20:00");
   await page.getByTestId("reschedule-see").click();
@@ -269,8 +269,8 @@ test("dates: one, many, changed, moved and called off", async () => {
   await page.getByTestId("reschedule-confirm").dblclick();
   await page.getByTestId("told").waitFor();
   await page.goBack();
-  await page.getByTestId("reschedule-confirm").click();
-  await page.getByTestId("told").waitFor();
+  await page.reload();
+  await page.getByText("already has these times").first().waitFor();
   assert.equal((await dates("2099-06-03T20:00")).length, 1);
 
   // Called off, in a tab that does not know that it was moved; whoever comes back is told.

@@ -556,6 +556,7 @@ org-fault-items = Wählen Sie höchstens { $most } aus.
 org-fault-same-venue = Wählen Sie nur Vorstellungen derselben Spielstätte.
 org-fault-whole = Schreiben Sie eine ganze Zahl.
 org-fault-doors = Der Einlass muss vor dem Beginn liegen.
+org-fault-same-time = Der Termin hat diese Zeiten bereits. Geben Sie eine andere Zeit ein.
 org-fault-sale-order = Der Verkauf muss nach seinem Anfang enden.
 org-fault-sale-late = Der Verkauf muss binnen eines Tages nach Beginn enden.
 org-fault-twice = Das steht zweimal da.

@@ -556,6 +556,7 @@ org-fault-items = Choose at most { $most }.
 org-fault-same-venue = Choose only performances at the same venue.
 org-fault-whole = Enter a whole number.
 org-fault-doors = The doors must open before the start.
+org-fault-same-time = The performance already has these times. Enter a different time.
 org-fault-sale-order = The sale must end after it begins.
 org-fault-sale-late = The sale must end within a day of the start.
 org-fault-twice = This is listed twice.

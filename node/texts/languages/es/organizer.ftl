@@ -559,6 +559,7 @@ org-fault-items = Elija como máximo { $most }.
 org-fault-same-venue = Elija solo funciones del mismo recinto.
 org-fault-whole = Escriba un número entero.
 org-fault-doors = Las puertas deben abrirse antes del comienzo.
+org-fault-same-time = La función ya tiene este horario. Escriba otra hora.
 org-fault-sale-order = La venta debe terminar después de empezar.
 org-fault-sale-late = La venta debe terminar dentro del día siguiente al comienzo.
 org-fault-twice = Está repetido.

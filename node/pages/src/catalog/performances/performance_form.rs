@@ -198,7 +198,11 @@ pub(crate) async fn delete_performance(
     let details = organizer.load_performance(id)?;
     let action = Action::DeletePerformance { performance: id, version: None };
     let back = format!("/organizer/performances/{id}");
-    if let Some(page) = organizer.confirm_package_impact(&posted.form, vec![action.clone()], &back).await? {
+    // A deletion that would be rejected needs no confirmation.
+    if organizer.app.selling.is_performance_deletable(id)?
+        && let Some(page) =
+            organizer.confirm_package_impact(&posted.form, vec![action.clone()], &back).await?
+    {
         return Ok(page);
     }
     organizer.writer.write(posted.idempotency_key(), action).await?;
