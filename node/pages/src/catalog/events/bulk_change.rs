@@ -21,6 +21,7 @@ use marquee_state::catalog::entity::{Performance, PriceCategory};
 use marquee_state::catalog::terms::PartialTerms;
 
 use super::bulk_price_list::{ListChange, describe_overrides};
+use super::bulk_seat_map;
 use crate::back_office::access::OrganizerContext;
 use crate::back_office::localizer::Localizer;
 use crate::back_office::view_models::format_amounts;
@@ -37,6 +38,8 @@ pub(super) enum Change {
     Terms(Box<PartialTerms>),
     Rules(RulesCopy),
     Kills(KillCopy),
+    /// The hall's latest seat map.
+    SeatMap,
     Cancel {
         reason: String,
     },
@@ -54,7 +57,7 @@ pub(super) struct Reviewed {
     pub(crate) id: PerformanceId,
     version: u64,
     /// For kills, digests of the copied seats and of those that were free. Kills do not change the version.
-    /// For rules, the version of the performance that they are copied from.
+    /// For rules, the version of the performance that they are copied from. For a seat map, its version.
     seats: String,
 }
 
@@ -137,6 +140,10 @@ impl Change {
         let mut revenue = RevenueTotals::default();
         let lines = match self {
             Self::List(change) => change.describe(organizer, details)?,
+            Self::SeatMap => {
+                seats = details.hall.latest_map_version().to_string();
+                bulk_seat_map::describe(organizer, details)?
+            }
             Self::Terms(terms) => {
                 changed_offer(localizer, details, terms)?;
                 describe_overrides(organizer, details, terms)?
@@ -178,6 +185,10 @@ impl Change {
                 let (offer, _resolved) = change.resolve(organizer, details).ok()?;
                 Some(Action::UpdatePerformance { performance, version: None, offer })
             }
+            Self::SeatMap => {
+                let (offer, _resolved) = bulk_seat_map::resolve(organizer, details).ok()?;
+                Some(Action::UpdatePerformance { performance, version: None, offer })
+            }
             Self::Cancel { reason } => {
                 Some(Action::CancelPerformance { performance, version: None, reason: reason.clone() })
             }
@@ -212,6 +223,14 @@ impl Change {
         let action = match self {
             Self::List(change) => {
                 let (offer, resolved) = change.resolve(organizer, details)?;
+                supplement = Some(resolved.supplement());
+                Action::UpdatePerformance { performance, version, offer }
+            }
+            Self::SeatMap => {
+                if details.hall.latest_map_version().to_string() != reviewed.seats {
+                    return Err(changed());
+                }
+                let (offer, resolved) = bulk_seat_map::resolve(organizer, details)?;
                 supplement = Some(resolved.supplement());
                 Action::UpdatePerformance { performance, version, offer }
             }
