@@ -15,6 +15,9 @@ use serde::Deserialize;
 
 use crate::site::page_context::{NavItem, PageContext, PageLayout};
 
+/// The extension of a problem whose text a page has already translated.
+pub(crate) const TRANSLATED_WORDS: &str = "translated_words";
+
 /// An error shown next to the form that caused it. Problem documents are in English and meant for API
 /// clients, so the displayed text is looked up by the problem code.
 pub(crate) struct ProblemView {
@@ -47,7 +50,10 @@ impl ProblemView {
             title: problem.title(),
             words: problem.message(),
             is_search: false,
-            translated_words: None,
+            translated_words: problem
+                .extension(TRANSLATED_WORDS)
+                .and_then(|words| words.as_str())
+                .map(str::to_owned),
             restriction: problem.extension("restriction").and_then(|name| name.as_str()).map(str::to_owned),
             card_use: problem.extension("card_use").and_then(|name| name.as_str()).map(str::to_owned),
         }

@@ -601,6 +601,7 @@ org-fault-no-ticket = Wählen Sie mindestens ein Ticket.
 org-fault-no-ticket-left = Es gibt kein gültiges Ticket mehr zu stornieren.
 org-fault-table = Die Preistabelle hat sich geändert. Füllen Sie sie aus und speichern Sie erneut.
 org-fault-key-taken = Sie haben schon etwas mit diesem Namen: { $key }.
+org-by-now-conflict = Inzwischen geändert. Speichern Sie erneut, um den Wert durch Ihre Eingabe zu ersetzen.
 org-by-now = Inzwischen steht hier: { $value }
 org-by-now-nothing = Inzwischen ist das Feld leer.
 

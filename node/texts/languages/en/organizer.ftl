@@ -601,6 +601,7 @@ org-fault-no-ticket = Choose at least one ticket.
 org-fault-no-ticket-left = There is no valid ticket left to cancel.
 org-fault-table = The price table has changed. Fill it in and save again.
 org-fault-key-taken = You already use the reference { $key }.
+org-by-now-conflict = Changed in the meantime. Save again to replace it with your entry.
 org-by-now = Current value: { $value }
 org-by-now-nothing = Current value: empty
 

@@ -604,6 +604,7 @@ org-fault-no-ticket = Elija al menos una entrada.
 org-fault-no-ticket-left = Ya no queda ninguna entrada válida que cancelar.
 org-fault-table = La tabla de precios ha cambiado. Rellénela y guarde de nuevo.
 org-fault-key-taken = Ya tiene otro con ese nombre: { $key }.
+org-by-now-conflict = Se ha modificado entretanto. Guarde de nuevo para sustituirlo por lo que ha escrito.
 org-by-now = Valor actual: { $value }
 org-by-now-nothing = Ahora está vacío.
 

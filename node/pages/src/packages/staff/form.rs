@@ -234,13 +234,21 @@ impl PackageForm {
     }
 
     fn show(&self) -> Result<Response, Problem> {
-        let blank = || FormValues::from_pairs([("kind", "series"), ("min_events", "3")]);
-        let fields = self.stored.as_ref().map_or_else(blank, |package| self.stored_fields(package));
-        self.organizer.render(&self.build_page(&FormState::from_fields(fields)))
+        let state = match &self.stored {
+            Some(package) => FormState::for_edit(self.stored_fields(package)),
+            None => FormState::from_fields(FormValues::from_pairs([("kind", "series"), ("min_events", "3")])),
+        };
+        self.organizer.render(&self.build_page(&state))
     }
 
     async fn submit(&self, posted: &PostedForm<FormValues>) -> Result<Response, Problem> {
         let mut state = FormState::from_submission(posted);
+        if let Some(package) = &self.stored {
+            state = state.merged_with(&self.stored_fields(package));
+        }
+        if state.has_conflict() {
+            return self.organizer.show_rejected_form(&state, &self.build_page(&state));
+        }
         let definition = self.parse(&mut state);
         if state.errors.is_empty() && state.confirm_warnings(self.warnings(&definition)?) {
             // A repeated submission no longer differs from the stored dates, but must lead to the same page.
