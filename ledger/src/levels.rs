@@ -238,6 +238,10 @@ pub const FREE_CANCELLATIONS: Level = Level(22);
 /// charges and refunds whose order did not arrive.
 pub const ASSIGNED_VENUES: Level = Level(22);
 
+/// From this feature level on, an exchange for standing tickets keeps the order of the old ones, and a transaction records
+/// the [method that returns](crate::money::Transaction::shared_return) money from another order's payment.
+pub const TRACEABLE_EXCHANGES: Level = Level(23);
+
 /// From this feature level on, a command reads only a few of the customers who
 /// [share](crate::customers::MAX_SHARING) an e-mail address or a name.
 pub const BOUNDED_SHARING: Level = Level(23);

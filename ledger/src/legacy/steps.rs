@@ -188,6 +188,10 @@ steps! {
         package_payments(first: &Order, due: i64) -> Option<Vec<Payment>> = None;
         paid_for_moved_seats(state: &PurchaseState, payer: &Order) -> i64 = 0;
     }
+    below TRACEABLE_EXCHANGES {
+        sort_standing_tickets(pricer: &ExchangePricer<'_>, seats: &mut [PricedSeat]) = ();
+        trace_shared_return(transaction: &mut Transaction, exchange_credit: i64, others: &[Transaction]) = ();
+    }
 }
 
 // Steps of the command handlers.
