@@ -37,6 +37,8 @@ pub(crate) struct NextStepLink {
 
 pub(crate) struct RefundView {
     pub(crate) amount: String,
+    /// Whether the buyer got the amount or will get it.
+    pub(crate) is_deducted: bool,
     pub(crate) reason: String,
     pub(crate) status: StatusBadge,
 }
@@ -231,6 +233,17 @@ pub(crate) fn refund_view(texts: Texts, order: &Order, refund: &Refund) -> Optio
         },
     };
     Some(RefundView {
+        is_deducted: !matches!(
+            refund.status,
+            RefundStatus::Dropped
+                | RefundStatus::WrittenOff
+                | RefundStatus::AtGateway {
+                    act: GatewayRefundState::RefundFailed
+                        | GatewayRefundState::Disputed
+                        | GatewayRefundState::DisputeWon,
+                    ..
+                }
+        ),
         amount: texts.money(refund.amount, order.currency),
         reason: translate_reason(texts, &refund.reason),
         status: StatusBadge { key, name: texts.t(name), kind },

@@ -115,7 +115,7 @@ fn build_page(
     if item.seats.is_empty() {
         page.obstacles.push(localizer.t("org-transfer-no-ticket"));
     } else {
-        page.add_tickets(organizer, order, &item.seats, state)?;
+        page.add_tickets(organizer, order, &item.named_seats(app)?, state)?;
     }
     Ok(page)
 }

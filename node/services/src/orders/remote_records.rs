@@ -12,7 +12,7 @@ use marquee_ledger::orders::purchase::PurchaseRecord;
 use marquee_ledger::orders::supplement::OrderSupplement;
 use marquee_ledger::packages::PackageSale;
 use marquee_ledger::tickets::attendees::Attendees;
-use marquee_ledger::{Order, OrderId, TicketId};
+use marquee_ledger::{BookingNumber, Order, OrderId, TicketId};
 use marquee_state::partition::Partition;
 
 use super::account_lists::{GROUP_TIMEOUT, OrderPage};
@@ -164,6 +164,18 @@ impl RemoteRecords {
         }
         let Some(snapshot) = selling.door_snapshot(order)? else { return Ok(Attendees::default()) };
         Ok(snapshot.ledger()?.attendees(order.id)?)
+    }
+
+    /// Returns the number by which the buyer's page and e-mails name the purchase of `order`. That is the number of the
+    /// first order that staff have not given to somebody else.
+    ///
+    /// # Errors
+    /// If storage fails.
+    pub fn booking_number(&self, selling: &SalesService, order: &Order) -> Result<BookingNumber, Failure> {
+        let orders = selling.purchase_orders(order, self)?;
+        let own = orders.iter().filter(|other| other.buyer.email.eq_ignore_ascii_case(&order.buyer.email));
+        let first = own.min_by_key(|other| (other.id != other.purchase_id(), other.id));
+        Ok(first.unwrap_or(order).id.into())
     }
 
     /// See [`SalesService::purchase`].

@@ -64,6 +64,13 @@ async fn the_checkout_requires_names_and_the_tickets_show_them() {
     for text in [pdf.as_str(), email.as_str(), body_text(&export)] {
         assert!(text.contains("Ida Lund") && text.contains("Jo <Berg>"), "{text}");
     }
+    for step in ["cancel", "cancel?review=all"] {
+        assert_shows(
+            &organizer_browser(&show.house).get(&format!("{path}/{step}")).await,
+            200,
+            &["· Ida Lund"],
+        );
+    }
     let app = &show.house.app;
     let stored = app.selling.order_with_receipt(order).unwrap().unwrap().order;
     for (serial, is_named) in [(0, true), (1, false)] {

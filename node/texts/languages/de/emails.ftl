@@ -10,6 +10,7 @@ letter-unpaid-words = Ihre Zahlung ist nicht zustande gekommen, deshalb haben Si
 letter-cancelled = Tickets storniert: { $title }
 # $places: sections, rows and seats.
 letter-kept = Sie behalten: { $places }.
+email-canceled-seats = Storniert: { $places }.
 email-your-seats = Ihre Tickets:
 email-seats-on-date = Tickets an diesem Termin:
 email-seat-transferred = { $seat } (übertragen)

@@ -17,3 +17,5 @@ purchase-elsewhere = Im früheren Ticketshop
 purchase-net-paid = Insgesamt bezahlt
 purchase-unpaid = Noch zu zahlen
 purchase-owed = Noch zu erstatten
+purchase-invoice-reduced = Von der Rechnung abgezogen
+purchase-adjustment = Sonstige Anpassungen

@@ -144,12 +144,13 @@ org-free = Frei
 org-killed = Gesperrt
 org-revenue = Einnahmen
 org-refunded = Erstattet
+org-refunded-elsewhere = Außerdem erstattet: Gebühren und Spenden anderer Termine
 org-waiting = Offene Zahlungen
 org-tickets = { $count ->
     [one] Ein Ticket
    *[other] { $count } Tickets
 }
-org-tickets-sold = Verkaufte Tickets
+org-valid-tickets = Gültige Tickets
 org-tickets-word = Tickets
 org-total = Summe
 org-prices = Preise

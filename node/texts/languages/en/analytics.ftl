@@ -43,7 +43,7 @@ sales-pace = Sales pace
 sales-pace-words = { $own ->
     [one] { $own } ticket
    *[other] { $own } tickets
-} sold. On average, earlier performances in this hall had sold { $earlier } by this point.
+} sold, after cancellations. On average, earlier performances in this hall had sold { $earlier } by this point.
 sales-days-before = { $count ->
     [0] On the day
     [one] 1 day before

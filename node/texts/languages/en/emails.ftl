@@ -10,6 +10,7 @@ letter-unpaid-words = Your payment did not go through, so no tickets were issued
 letter-cancelled = Tickets canceled: { $title }
 # $places: sections, rows and seats.
 letter-kept = Still valid: { $places }.
+email-canceled-seats = Canceled: { $places }.
 email-your-seats = Your tickets:
 email-seats-on-date = Tickets on this date:
 email-seat-transferred = { $seat } (transferred)

@@ -17,3 +17,5 @@ purchase-elsewhere = In the previous ticket shop
 purchase-net-paid = Total paid
 purchase-unpaid = Still to pay
 purchase-owed = Still to be refunded
+purchase-invoice-reduced = Deducted from the invoice
+purchase-adjustment = Other adjustments

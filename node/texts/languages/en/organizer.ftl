@@ -144,12 +144,13 @@ org-free = Available
 org-killed = Blocked
 org-revenue = Revenue
 org-refunded = Refunded
+org-refunded-elsewhere = Also refunded: fees and donations of other performances
 org-waiting = Pending payments
 org-tickets = { $count ->
     [one] 1 ticket
    *[other] { $count } tickets
 }
-org-tickets-sold = Tickets sold
+org-valid-tickets = Valid tickets
 org-tickets-word = Tickets
 org-total = Total
 org-prices = Prices

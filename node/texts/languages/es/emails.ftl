@@ -10,6 +10,7 @@ letter-unpaid-words = Su pago no se completó, así que no tiene entradas. Lo qu
 letter-cancelled = Entradas anuladas: { $title }
 # $places: sections, rows and seats.
 letter-kept = Conserva: { $places }.
+email-canceled-seats = Entradas canceladas: { $places }.
 email-your-seats = Sus entradas:
 email-seats-on-date = Entradas en esta fecha:
 email-seat-transferred = { $seat } (entrada transferida)

@@ -144,12 +144,13 @@ org-free = Libres
 org-killed = Bloqueadas
 org-revenue = Ingresos
 org-refunded = Devuelto
+org-refunded-elsewhere = También devuelto: cargos y donaciones de otras fechas
 org-waiting = Pagos en curso
 org-tickets = { $count ->
     [one] Una entrada
    *[other] { $count } entradas
 }
-org-tickets-sold = Entradas vendidas
+org-valid-tickets = Entradas válidas
 org-tickets-word = Entradas
 org-total = Total
 org-prices = Precios

@@ -6,6 +6,7 @@ letter-unpaid = Échec du paiement : { $title }
 letter-unpaid-words = Votre paiement n’a pas abouti : aucun billet n’a donc été émis. Votre banque libérera toute somme qu’elle a bloquée.
 letter-cancelled = Billets annulés : { $title }
 letter-kept = Toujours valables : { $places }.
+email-canceled-seats = Billets annulés : { $places }.
 email-your-seats = Vos billets :
 email-seats-on-date = Billets pour cette date :
 email-seat-transferred = { $seat } (billet transféré)

@@ -6,6 +6,7 @@ letter-unpaid = Falha no pagamento: { $title }
 letter-unpaid-words = Seu pagamento não foi aprovado, por isso nenhum ingresso foi emitido. Seu banco liberará qualquer valor que tenha bloqueado.
 letter-cancelled = Ingressos cancelados: { $title }
 letter-kept = Continuam válidos: { $places }.
+email-canceled-seats = Cancelados: { $places }.
 email-your-seats = Seus ingressos:
 email-seats-on-date = Ingressos nesta data:
 email-seat-transferred = { $seat } (transferido)

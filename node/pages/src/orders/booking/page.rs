@@ -96,8 +96,14 @@ impl BookingPage {
         let codes = details.tickets(app, &|order| purchase.credentials(order.id))?;
         let admitting = codes.iter().flat_map(|code| &code.items).map(|position| &details.items[*position]);
         let mut items = ItemView::list(page_context, &purchase, &codes, order.id)?;
-        let next =
-            codes.first().map(|code| code.items[0]).filter(|next| *next == 0 || !items[*next].has_ended);
+        let confirmation = Confirmation::new(page_context, order, role)
+            .filter(|_thanks| viewed.state != ItemState::PerformanceCanceled);
+        // Right after an exchange, the buyer looks for the new tickets instead of the next ones.
+        let is_new_exchange = confirmation.as_ref().is_some_and(|confirmation| confirmation.is_exchange);
+        let exchanged =
+            codes.iter().find(|code| is_new_exchange && details.items[code.items[0]].order.id == order.id);
+        let next = exchanged.or(codes.first()).map(|code| code.items[0]);
+        let next = next.filter(|next| *next == 0 || !items[*next].has_ended);
         let next = next.map(|next| ItemView { fold: None, ..items.remove(next) });
         let (ended, current) =
             items.into_iter().filter(|item| !item.is_moved_away).partition(|item| item.has_ended);
@@ -117,8 +123,7 @@ impl BookingPage {
             status: order_status_badge(texts, &leading.order),
             result: None,
             problem: None,
-            confirmation: Confirmation::new(page_context, order, role)
-                .filter(|_thanks| viewed.state != ItemState::PerformanceCanceled),
+            confirmation,
             sent_to_key: if leading.date.is_some() { "confirmation-sent-to" } else { "card-sale-sent-to" },
             next,
             current,
