@@ -121,7 +121,7 @@ pub(crate) fn interpret_query(
         chunks.clear();
     }
     if extraction != Extraction::Nothing {
-        match constraints::detect_language(&chunks).or(scope.language) {
+        match constraints::detect_language(&chunks, scope.language) {
             Some(language) => chunks = constraints::add_glosses(&chunks, language),
             // In French, "montage" is no misspelled "Montag".
             None => misspelled_conditions::correct(&mut chunks, &is_indexed),

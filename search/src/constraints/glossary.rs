@@ -63,10 +63,15 @@ impl Entry {
     }
 }
 
-/// Returns the language of the first distinctive phrase.
-pub(crate) fn detect_language(chunks: &[QueryChunk]) -> Option<QueryLanguage> {
-    let mut found = (0..chunks.len()).flat_map(|at| entries_at(&chunks[at..]));
-    found.find(|(_length, entry)| entry.is_distinctive).map(|(_length, entry)| entry.language)
+/// Returns the language of the distinctive phrases, or else that of the page. If both languages occur, one is probably
+/// in a title, so the page decides, or else the last phrase.
+pub(crate) fn detect_language(chunks: &[QueryChunk], page: Option<QueryLanguage>) -> Option<QueryLanguage> {
+    let found: Vec<QueryLanguage> = (0..chunks.len())
+        .flat_map(|at| entries_at(&chunks[at..]))
+        .filter(|(_length, entry)| entry.is_distinctive)
+        .map(|(_length, entry)| entry.language)
+        .collect();
+    page.filter(|language| found.contains(language)).or(found.last().copied()).or(page)
 }
 
 /// Sets the glosses. A phrase becomes one chunk, unless its gloss has a word for each of its chunks.

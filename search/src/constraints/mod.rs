@@ -313,7 +313,7 @@ mod tests {
     fn describe_constraints(text: &str) -> String {
         let now: ZonedDateTime = NOW.parse().unwrap();
         let mut chunks = parse(text).unwrap();
-        if let Some(language) = detect_language(&chunks) {
+        if let Some(language) = detect_language(&chunks, None) {
             chunks = add_glosses(&chunks, language);
         }
         let zone = now.time_zone().clone();

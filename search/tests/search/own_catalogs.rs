@@ -66,6 +66,9 @@ fn an_ambiguous_word_is_a_condition_only_in_its_language() {
     assert!(has_dates(None, "ingressos hamlet quarta"));
     assert!(!has_dates(None, "hamlet quarta"));
     assert!(!has_dates(Some(QueryLanguage::French), "hamlet quarta"));
+    // A title in the other language does not hide the date.
+    assert!(has_dates(Some(QueryLanguage::Portuguese), "amanhã Les Enfants du Paradis"));
+    assert!(has_dates(None, "Les Enfants du Paradis amanhã"));
 }
 
 #[test]
