@@ -183,7 +183,7 @@ impl<'a> Planner<'a> {
         let mut corrections: BTreeMap<&str, &str> = BTreeMap::new();
         for (word, known) in &self.known {
             let best = self.expansions.get(word).and_then(|expansions| expansions.first());
-            // A word in the synonym tables is spelled correctly, and "your" is never the word that a query was meant to find.
+            // A word in the synonym tables is spelled correctly, and a function word such as "your" is a useless suggestion.
             let is_misspelled = !known && !synonyms::is_listed(word);
             if let Some(best) =
                 best.filter(|best| is_misspelled && best.typos > 0 && !is_function_word(&best.word))
