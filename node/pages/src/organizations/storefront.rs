@@ -44,10 +44,12 @@ pub(crate) async fn save_slug(
     let id = context.record.id;
     let settings =
         read_settings(&context.caller, id, &context.organizer.page_context.absolute_url("")).await?;
-    let mut form_state = FormState::from_submission(&posted).merged_with(&stored_values(&settings));
+    let mut form_state = FormState::from_submission(&posted);
+    // Phones capitalize the first letter.
+    form_state.fields.map_values("slug", str::to_ascii_lowercase);
+    form_state = form_state.merged_with(&stored_values(&settings));
     if !form_state.has_conflict() {
-        // Phones capitalize the first letter.
-        let slug = form_state.fields.get("slug").to_ascii_lowercase();
+        let slug = form_state.fields.get("slug");
         let result = set_slug(&context.caller, posted.idempotency_key(), id, &slug).await;
         if form_state.record_result(result, first_pointer_segment)?.is_some() {
             return Ok(redirect_to("/organizer/storefront?saved"));

@@ -133,7 +133,7 @@ fn merge(fields: &mut FormValues, current: &FormValues) -> Vec<String> {
         }
         if is_original(unit, typed) {
             fields.copy_unit(unit, current);
-        } else if typed.map(without_notation) != stored.map(without_notation) {
+        } else if typed.map(with_two_decimals) != stored.map(with_two_decimals) {
             conflicts.push(unit.to_owned());
         }
     }
@@ -171,15 +171,16 @@ fn digest_values(values: &UnitValues<'_>) -> String {
     digest(&form_urlencoded::Serializer::new(String::new()).extend_pairs(values).finish())
 }
 
-/// Removes the differences that saving introduces, as between `$12,5` and `12.50`. Otherwise a form that is
-/// submitted twice would conflict with its own first submission.
-fn without_notation<'f>(values: &UnitValues<'f>) -> UnitValues<'f> {
-    let simplify = |value: &str| {
-        let mut text = value.to_lowercase().replace(',', ".");
-        text.retain(|letter| letter.is_alphanumeric() || letter == '.');
-        if text.contains('.') { text.trim_end_matches('0').trim_end_matches('.').to_owned() } else { text }
+/// Writes plain numbers with two decimals, as saving an amount does. Otherwise a form with `12,5` that is submitted twice
+/// would conflict with its own `12.50`. Any other difference is a conflict.
+fn with_two_decimals<'f>(values: &UnitValues<'f>) -> UnitValues<'f> {
+    let pad = |value: &str| {
+        let (whole, fraction) = value.split_once(['.', ',']).unwrap_or((value, ""));
+        let is_number =
+            fraction.len() <= 2 && whole.bytes().chain(fraction.bytes()).all(|byte| byte.is_ascii_digit());
+        if is_number { format!("{whole}.{fraction:0<2}") } else { value.to_owned() }
     };
-    values.iter().map(|(name, value)| (*name, simplify(value))).collect()
+    values.iter().map(|(name, value)| (*name, pad(value))).collect()
 }
 
 #[cfg(test)]
@@ -205,7 +206,7 @@ mod tests {
             ("a=1&a=2", "a=2&a=1", "a=3", "a=3"),
             ("a[]=1&a[]=2", "a[]=1&a[]=2&a[]=", "a[]=2&a[]=1", "a[]=2&a[]=1"),
             ("t-0-x=1&t-1-x=2", "t-0-x=1&t-1-x=2&t-2-x=", "t-0-x=2", "t-0-x=2"),
-            ("a=70.00", "a=$80,5", "a=80.50", "a=$80,5"),
+            ("a=70.00&b=1.00", "a=80,5&b=2", "a=80.50&b=2.00", "a=80,5&b=2"),
         ] {
             let mut form = submit(original, typed, current);
             assert!(!form.has_conflict(), "{typed}");
@@ -220,6 +221,10 @@ mod tests {
             ("a=1", "a=", "a=3"),
             ("", "a=7.50", "a=75.0"),
             ("a=1", "a=10", "a=100"),
+            ("a=1", "a=1050", "a=10.50"),
+            ("a=1", "a=1,050", "a=1.05"),
+            ("a=Eve", "a=ada", "a=Ada"),
+            ("", "a=ann-lee@example.com", "a=annlee@example.com"),
             ("t-0-x=1&t-1-x=2", "t-0-x=1&t-1-x=2&t-1-y=5", "t-0-x=2"),
         ] {
             let form = submit(original, typed, current);
