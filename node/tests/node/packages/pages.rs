@@ -146,6 +146,11 @@ async fn a_series_sells_before_single_tickets_with_one_code_per_seat() {
 
     wait_for_email(&catcher, "ada@example.com", "Your season ticket: Fridays").await;
     assert_eq!(catcher.messages()[0].html.matches("src=\"data:image/png;base64,").count(), 2);
+
+    // The next series has no price for the subscriber's seats.
+    let previous = ("renewal", package.trim_start_matches("/packages/"));
+    let next = [previous, IMPORTING[1], ("price.best.adult", ""), ("price.floor.adult", "24")];
+    assert_shows(&season.save(NEW, &next).await, 422, &["“BEST” had a price last season"]);
     show.close().await;
 }
 
