@@ -67,6 +67,8 @@ function restore(form, { request, fields }) {
   // Another table of prices than then, which its `grid` tells: what was typed has no place there.
   const isSame = ([name, value], nth) => found[nth]?.name === name && (name !== "grid" || found[nth].value === value);
   if (found.length !== fields.length || !fields.every(isSame)) return;
+  const { original } = form.elements;
+  const stored = original?.value;
   found.forEach((control, nth) => {
     const [, value] = fields[nth];
     if (control.type === "checkbox") control.checked = value;
@@ -76,6 +78,14 @@ function restore(form, { request, fields }) {
   const fresh = own.value;
   own.value = request;
   if (form.elements.version) form.addEventListener("input", () => (own.value = fresh), { once: true });
+  // The restored values are saved already. With the older `original`, changing one back would count as no change.
+  if (original && !isTyped(form)) {
+    const startNewEdit = () => {
+      own.value = fresh;
+      original.value = stored;
+    };
+    form.addEventListener("input", startNewEdit, { once: true });
+  }
 }
 
 function all() {
