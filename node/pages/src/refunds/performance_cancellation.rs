@@ -7,7 +7,8 @@ use marquee_http::extract::Id;
 use marquee_ledger::PerformanceId;
 use marquee_ledger::catalog::terms::PerformanceStatus;
 use marquee_services::catalog::REASON_CHARS_MAX;
-use marquee_services::checkout::guest_list::{self, ListedGuest};
+use marquee_services::checkout::guest_list;
+use marquee_services::orders::queries::orders::UnreachableBuyers;
 use marquee_services::problem::Problem;
 use marquee_services::reports::figures::SeatStatusCounts;
 use marquee_services::sales::PerformanceDetails;
@@ -20,9 +21,6 @@ use crate::back_office::forms::form_state::FormState;
 use crate::back_office::view_models::{Breadcrumb, format_amounts};
 use crate::site::error_pages::ProblemView;
 use crate::site::page_context::{NavItem, PageLayout, PostedForm, redirect_to};
-
-/// The most names that the preview lists.
-const LISTED_NAMES_MAX: usize = 200;
 
 #[derive(Template)]
 #[template(path = "refunds/staff/calling_off.html")]
@@ -39,10 +37,7 @@ struct CancelPerformancePage {
     held: String,
     /// The warning that unpaid baskets lose their seats at other performances too.
     unpaid_baskets: Option<String>,
-    /// The number of orders without an e-mail address. 0 if the member may not view orders.
-    unreachable_count: usize,
-    /// Those of them that have a name.
-    unreachable_guests: Vec<ListedGuest>,
+    unreachable: UnreachableBuyers,
     is_anybody_affected: bool,
     form: FormView,
 }
@@ -96,6 +91,17 @@ pub(crate) async fn cancel_performance(
     }
 }
 
+/// Finds the buyers whom a cancellation cannot notify. Returns none if the member may not view orders.
+pub(crate) async fn find_unreachable_buyers(
+    organizer: &OrganizerContext,
+    id: PerformanceId,
+) -> Result<UnreachableBuyers, Problem> {
+    if !organizer.is_allowed(Permission::ViewOrders, Resource::Performance(id)) {
+        return Ok(UnreachableBuyers::default());
+    }
+    guest_list::list_without_email(&organizer.context(), id).await
+}
+
 async fn build_page(
     organizer: &OrganizerContext,
     details: &PerformanceDetails,
@@ -110,13 +116,7 @@ async fn build_page(
     {
         takings.set_refunds(refunds);
     }
-    let mut unreachable_guests = Vec::new();
-    if organizer.is_allowed(Permission::ViewOrders, Resource::Performance(performance.id)) {
-        unreachable_guests = guest_list::list_without_email(&organizer.context(), performance.id).await?;
-    }
-    let unreachable_count = unreachable_guests.len();
-    unreachable_guests.retain(|guest| !guest.order.buyer.name.is_empty());
-    unreachable_guests.truncate(LISTED_NAMES_MAX);
+    let unreachable = find_unreachable_buyers(organizer, performance.id).await?;
     let counts = organizer
         .app
         .selling
@@ -146,8 +146,7 @@ async fn build_page(
         held: localizer.format_number(held.into()),
         unpaid_baskets: (unpaid_baskets > 0)
             .then(|| localizer.count("org-call-off-unpaid-baskets", unpaid_baskets as u64)),
-        unreachable_count,
-        unreachable_guests,
+        unreachable,
         is_anybody_affected: takings.booked > 0 || takings.waiting > 0 || held > 0,
         form: form
             .with_hidden_field("version", form_state.fields.get("version"))

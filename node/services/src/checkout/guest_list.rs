@@ -13,12 +13,14 @@ use marquee_ledger::store::read::Reader;
 use marquee_ledger::{Command, FatalError, Order, OrderId, Outcome, PerformanceId, RequestKey, TicketId};
 use marquee_state::accounts::EmailAddress;
 use marquee_state::organizations::Permission;
+use marquee_state::partition::Partition;
 
 use super::guest_lines::GuestLine;
 use crate::box_office::read_ledger;
 use crate::context::quotas::Quotas;
 use crate::holds::use_cases::seat_problem;
 use crate::orders::access::{ActingAs, authorize_performance};
+use crate::orders::queries::orders::{UnreachableBuyers, UnreachableBuyersQuery};
 use crate::organizations::suspension;
 use crate::refunds::use_cases::{RefundInput, refund};
 use crate::sales::SalesError;
@@ -180,21 +182,23 @@ fn count_lost_tickets(order: &Order) -> usize {
     tickets.filter(|ticket| ticket.cancelled_with_performance || ticket.status == TicketStatus::Valid).count()
 }
 
-/// Returns the guests and other buyers who have valid tickets but no e-mail address, in alphabetical order.
+/// Returns the guests and other buyers who have valid tickets but no e-mail address. It runs on any node, and finds none
+/// while the venue's home node has an older version.
 ///
 /// # Errors
-/// See [`list`].
+/// If the caller may not view the performance's orders, or the venue's home node does not respond.
 #[compile_once]
 pub async fn list_without_email(
     context: &RequestContext,
     performance: PerformanceId,
-) -> Result<Vec<ListedGuest>, Problem> {
+) -> Result<UnreachableBuyers, Problem> {
     authorize_performance(context, Permission::ViewOrders, performance)?;
-    let (guests, _newest) = load(context, performance, |order| {
-        order.buyer.email.is_empty() && order.valid_tickets().next().is_some()
-    })
-    .await?;
-    Ok(guests)
+    let replica = context.replica();
+    let venue = Partition::Venue(performance.partition());
+    match replica.context().query_owner(replica.id(), venue, UnreachableBuyersQuery(performance)).await {
+        Err(Failure::TooNew { .. }) => Ok(UnreachableBuyers::default()),
+        result => Ok(result?),
+    }
 }
 
 /// Checks new guests without adding them.

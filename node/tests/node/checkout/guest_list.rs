@@ -87,6 +87,11 @@ async fn only_guests_with_an_email_address_get_mail_and_it_claims_no_discount() 
     let preview = browser.get(&format!("/organizer/{performance}/cancellation")).await;
     assert!(body_text(&preview).contains("One order has no e-mail address"), "{}", body_text(&preview));
     assert_eq!(element_text(&preview, "unreachable-guest"), "Ben");
+    let bulk_path = format!("/organizer/events/{}/bulk-edit", show.event);
+    let id = show.performance.to_string();
+    let fields = [("change", "cancel"), ("p", id.as_str()), ("reason", "Storm")];
+    let bulk = Box::pin(browser.submit_once(&preview, &bulk_path, &fields)).await;
+    assert!(body_text(&bulk).contains("contact them yourself.</p><p>Ben</p>"), "{}", body_text(&bulk));
     organizer.post(&format!("{performance}/cancellation"), json!({"reason": "Storm"})).await;
     wait_for_email(&catcher, "ana@example.com", "Performance canceled: Harbour Lights").await;
     assert_eq!(catcher.messages().len(), 3);

@@ -26,7 +26,7 @@ use crate::back_office::access::OrganizerContext;
 use crate::back_office::localizer::Localizer;
 use crate::back_office::view_models::format_amounts;
 use crate::pricing::sales_rules::RulesCopy;
-use crate::refunds::performance_cancellation::is_still_scheduled;
+use crate::refunds::performance_cancellation::{find_unreachable_buyers, is_still_scheduled};
 
 /// Number of seats that a preview names for each performance.
 const SEATS_NAMED_MAX: usize = 5;
@@ -121,7 +121,7 @@ impl Change {
             if let (Ok(plan), Some(refunds)) = (plan, refunds.get(&details.performance.id)) {
                 plan.revenue.set_refunds(refunds);
                 let currency = Some(details.performance.sale.currency);
-                plan.lines = vec![describe_refunds(&organizer.localizer, &plan.revenue, currency)];
+                plan.lines[0] = describe_refunds(&organizer.localizer, &plan.revenue, currency);
             }
         }
         Ok(plans)
@@ -163,7 +163,14 @@ impl Change {
             }
             Self::Cancel { .. } => {
                 revenue = app.selling.uncached_revenue(performance.id).await?;
-                vec![describe_refunds(localizer, &revenue, Some(performance.sale.currency))]
+                let mut lines = vec![describe_refunds(localizer, &revenue, Some(performance.sale.currency))];
+                let unreachable =
+                    find_unreachable_buyers(organizer, performance.id).await.map_err(NotChanged::Failed)?;
+                if unreachable.count > 0 {
+                    lines.push(localizer.count("org-call-off-unreachable", unreachable.count as u64));
+                    lines.extend(unreachable.named.into_iter().map(|(_order, name)| name));
+                }
+                lines
             }
         };
         if lines.is_empty() {
