@@ -15,7 +15,7 @@ use marquee_services::catalog::hall::HallMap;
 use marquee_services::holds::use_cases;
 use marquee_services::problem::{Problem, kinds};
 use marquee_services::sales::PerformanceDetails;
-use marquee_services::waitlist::use_cases::request_notification;
+use marquee_services::waitlist::use_cases::{awaits_notification, request_notification};
 use marquee_state::catalog::entity::Performance;
 use marquee_state::catalog::prices::PriceTable;
 use marquee_state::catalog::seat_map::SeatFlags;
@@ -37,7 +37,9 @@ use crate::payments::options::{describe_surcharge, payment_notice};
 use crate::pricing::code_link::{CodeLinkView, LinkedCode, offer_json};
 use crate::site::busy_form::needs_error_page;
 use crate::site::error_pages::ProblemView;
-use crate::site::page_context::{PageContext, PageLayout, PostedForm, random_token, redirect_to};
+use crate::site::page_context::{
+    PageContext, PageLayout, PostedForm, ok_within_timeout, random_token, redirect_to,
+};
 use crate::waiting_room::queue::redirect_to_queue;
 use crate::waitlist::offers::OwnEntry;
 use crate::waitlist::party_form::{PartyForm, party_size_max};
@@ -67,7 +69,7 @@ struct PerformancePage {
     closed: Option<SalesClosedNotice>,
     /// Whether the notice in `closed` offers to join the waiting room.
     has_waiting_room: bool,
-    /// Whether the visitor has just joined the waitlist. `None` if no waitlist is offered.
+    /// Whether the visitor has joined the waitlist. `None` if no waitlist is offered.
     returns: Option<bool>,
     /// The largest party that can join the waitlist for offers. `None` if the list takes no parties.
     party_max: Option<u32>,
@@ -199,7 +201,12 @@ pub(crate) async fn show_seat_map(
         page.closed.is_none() && !page.is_box_office_only && returns.is_none() && party.is_none();
     page.offer_waitlist(party);
     page.find_own_entry(&page_context, id).await;
-    let returns = page.returns.map(|_no| returns.is_some());
+    let mut has_joined = returns.is_some();
+    // Buyers reload the page before a sale opens, so it sends no query then.
+    if is_counted && page.returns.is_some() {
+        has_joined = ok_within_timeout(awaits_notification(&page_context.context(), id)).await == Some(true);
+    }
+    let returns = page.returns.map(|_no| has_joined);
     let mut response = page_context.render(&PerformancePage { returns, ..page })?;
     if is_counted {
         // The page cache renders without a user agent, which counts nothing, and records its own hits.

@@ -10,10 +10,12 @@ use marquee_ledger::{PerformanceId, Refusal};
 use marquee_state::accounts::EmailAddress;
 use marquee_state::catalog::seat_map::SeatFlags;
 use marquee_state::messages::WaitlistMember;
+use marquee_state::messages::waitlist::waitlist_shard;
 use serde::Deserialize;
 use utoipa::ToSchema;
 
 use crate::messaging::organizer_messages::require_email_enabled;
+use crate::messaging::queries::OnWaitlistQuery;
 use crate::sales::SalesError;
 use crate::waiting_room::queue::room_status;
 use crate::waitlist::offers::ConfirmationToken;
@@ -176,6 +178,16 @@ pub async fn own_entries(
         });
     }
     Ok(entries)
+}
+
+/// Returns whether the signed-in account is on a performance's notification list.
+///
+/// # Errors
+/// If the list's group does not respond.
+#[compile_once]
+pub async fn awaits_notification(context: &RequestContext, id: PerformanceId) -> Result<bool, Problem> {
+    let Some(account) = context.account_id() else { return Ok(false) };
+    Ok(context.replica().query_shard(waitlist_shard(id), OnWaitlistQuery(id, account)).await?)
 }
 
 /// Deletes the entry to which `token` gives access, if it exists, and declines its offer.

@@ -707,6 +707,18 @@ impl<'t> Snapshot<'t> {
         waitlist::entries_of(self.state, &self.names.wishes, who)
     }
 
+    /// Returns whether a person is on a performance's waitlist.
+    ///
+    /// # Errors
+    /// Fails on a storage error.
+    pub fn is_on_waitlist(
+        &self,
+        performance: PerformanceId,
+        who: &waitlist::WaitlistMember,
+    ) -> Result<bool, FatalError> {
+        waitlist::contains(self.state, &self.names.wishes, performance, who)
+    }
+
     /// Returns an upper bound on the length of a performance's waitlist, from its first and last positions.
     ///
     /// # Errors
