@@ -242,6 +242,10 @@ pub const ASSIGNED_VENUES: Level = Level(22);
 /// the [method that returns](crate::money::Transaction::shared_return) money from another order's payment.
 pub const TRACEABLE_EXCHANGES: Level = Level(23);
 
+/// From this feature level on, a reversed donation records the part that was
+/// [refunded separately](crate::money::Line::refunded_separately).
+pub const SEPARATE_DONATION_REFUNDS: Level = Level(23);
+
 /// From this feature level on, a command reads only a few of the customers who
 /// [share](crate::customers::MAX_SHARING) an e-mail address or a name.
 pub const BOUNDED_SHARING: Level = Level(23);

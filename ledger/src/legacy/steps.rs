@@ -23,7 +23,9 @@ use crate::gift_cards::{CardSplit, SaleItem};
 use crate::holds::hold::Hold;
 use crate::ids::{HoldId, OrderId, OrganizationId, PerformanceId, TillId};
 use crate::levels;
-use crate::money::{Draft, LineId, OrderAccount, Payment, Purchase, PurchaseState, TicketIndex, Transaction};
+use crate::money::{
+    Draft, Line, LineId, OrderAccount, Payment, Purchase, PurchaseState, TicketIndex, Transaction,
+};
 use crate::orders::eligibility::Party;
 use crate::orders::order::{Order, Refund, RefundId};
 use crate::orders::purchase::TillPayment;
@@ -191,6 +193,9 @@ steps! {
     below TRACEABLE_EXCHANGES {
         sort_standing_tickets(pricer: &ExchangePricer<'_>, seats: &mut [PricedSeat]) = ();
         trace_shared_return(transaction: &mut Transaction, exchange_credit: i64, others: &[Transaction]) = ();
+    }
+    below SEPARATE_DONATION_REFUNDS {
+        record_separate_refund(line: &mut Line, ends_with_tickets: bool) = ();
     }
 }
 

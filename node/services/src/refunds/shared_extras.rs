@@ -28,12 +28,6 @@ pub fn is_last_cancellation(order: &Order, notice: OrderNotice, purchase: &[Orde
         && refunds.into_iter().max().is_some_and(|(_index, granting)| granting == order.id)
 }
 
-/// Returns whether a line of `order` was among the last of its `purchase` to end.
-#[must_use]
-pub fn has_ended_with_purchase(order: &Order, purchase: &[Order]) -> bool {
-    last_reversal_ms(order) == purchase.iter().filter_map(last_reversal_ms).max()
-}
-
 /// Returns the part of the last cancellation of `order` that refunded lines of other performances, in minor units.
 pub(crate) fn refund_for_other_performances(order: &Order, purchase: &[Order]) -> i64 {
     // The cancellation of free tickets reverses nothing.

@@ -103,7 +103,7 @@ async fn a_donation_has_its_note_and_counts_once_after_an_exchange_and_a_refund(
     assert_shows(&review, 200, &amounts);
     assert_eq!(as_seller(&show, "POST", &format!("{last}/cancellation"), json!({})).await.status, 200);
     let email = wait_for_email(&catcher, "ada@example.com", "Tickets canceled: Harbour Lights").await;
-    assert!(email.contains("Your donation (New roof) is refunded too: $300.00"), "{email}");
+    assert!(email.contains("Your donation (New roof) is refunded too: $250.00"), "{email}");
     show.close().await;
 }
 
@@ -210,7 +210,7 @@ async fn a_note_is_kept_by_clients_that_omit_it_and_ends_with_its_donation() {
 
 #[tokio::test]
 async fn a_baskets_fee_and_donation_are_previewed_and_refunded_with_its_last_performance() {
-    let show = Box::pin(SalesFixture::open()).await;
+    let (show, catcher) = Box::pin(start_with_mail()).await;
     let performances = [add_benefit(&show, 5).await, add_benefit(&show, 6).await];
     let holds = [hold(&show, &performances[0], 10_000).await, hold(&show, &performances[1], 0).await];
     let holds = holds.map(|hold| json!({"hold_id": hold["id"], "hold_token": hold["token"]}));
@@ -251,7 +251,18 @@ async fn a_baskets_fee_and_donation_are_previewed_and_refunded_with_its_last_per
             .await;
     assert_shows(&page, 200, &["data-testid=\"refunded-elsewhere\">$104.00<", "Valid tickets"]);
 
-    // Both e-mails may be composed only now, and one of them announces the donation's refund.
+    let emails = || {
+        let sent =
+            catcher.messages().into_iter().filter(|email| email.subject.starts_with("Performance canceled"));
+        sent.map(|email| email.text).collect::<Vec<_>>()
+    };
+    wait_until(async || emails().len() == 2).await;
+    let announcing: Vec<String> =
+        emails().into_iter().filter(|text| text.contains("Your donation")).collect();
+    assert_eq!(announcing.len(), 1, "{announcing:?}");
+    assert!(announcing[0].contains("$149.00") && announcing[0].contains("too: $100.00"), "{announcing:?}");
+
+    // The same e-mail announces the donation's refund if both are composed only now.
     let first = selling
         .order_with_receipt(placed.json()["id"].as_str().unwrap().parse().unwrap())
         .unwrap()

@@ -14,7 +14,7 @@ use marquee_mail::Attachment;
 use marquee_services::messaging::notice_scope::{concerned_orders, refunds_paid_together};
 use marquee_services::orders::permissions::OrderRole;
 use marquee_services::problem::Problem;
-use marquee_services::refunds::shared_extras::{has_ended_with_purchase, is_last_cancellation};
+use marquee_services::refunds::shared_extras::is_last_cancellation;
 use marquee_state::accounts::EmailAddress;
 use marquee_state::messages::{Message, has_email};
 use marquee_texts::Texts;
@@ -363,13 +363,11 @@ impl PurchaseNotice {
             state.orders.iter().rev().find_map(|order| Some((order, donation_line(order)?)))?;
         self.purchase.item(donor.id)?;
         let line = state.purchase.account(donor.id)?.lines.iter().find(|line| line.item == Item::Donation)?;
-        let amount = line.price.gross() - line.open().gross();
-        (amount > 0 && line.charged_back.is_none() && has_ended_with_purchase(donor, &state.orders)).then(
-            || {
-                let amount = texts.money(amount, donor.currency);
-                texts.with2("email-donation-refunded", "name", &ordered.name, "amount", amount)
-            },
-        )
+        let amount = line.price.gross() - line.open().gross() - line.refunded_separately;
+        (amount > 0 && line.charged_back.is_none()).then(|| {
+            let amount = texts.money(amount, donor.currency);
+            texts.with2("email-donation-refunded", "name", &ordered.name, "amount", amount)
+        })
     }
 
     /// Reassures the buyer that a change to some dates leaves the others alone.
