@@ -18,6 +18,7 @@ use marquee_state::partition::Partition;
 use super::account_lists::{GROUP_TIMEOUT, OrderPage};
 use crate::door::order_status::DoorStatus;
 use crate::orders::queries::order_records::{OrderRecords, OrderRecordsQuery};
+use crate::orders::shown_number::numbered_order;
 use crate::sales::SalesService;
 
 /// The records of orders whose venues have no replica on this node. Those of other orders are read locally.
@@ -166,16 +167,12 @@ impl RemoteRecords {
         Ok(snapshot.ledger()?.attendees(order.id)?)
     }
 
-    /// Returns the number by which the buyer's page and e-mails name the purchase of `order`. That is the number of the
-    /// first order that staff have not given to somebody else.
+    /// Returns the number by which the buyer's page and e-mails name the purchase of `order`.
     ///
     /// # Errors
     /// If storage fails.
     pub fn booking_number(&self, selling: &SalesService, order: &Order) -> Result<BookingNumber, Failure> {
-        let orders = selling.purchase_orders(order, self)?;
-        let own = orders.iter().filter(|other| other.buyer.email.eq_ignore_ascii_case(&order.buyer.email));
-        let first = own.min_by_key(|other| (other.id != other.purchase_id(), other.id));
-        Ok(first.unwrap_or(order).id.into())
+        Ok(numbered_order(order, &selling.purchase_orders(order, self)?).into())
     }
 
     /// See [`SalesService::purchase`].
