@@ -18,4 +18,5 @@ purchase-net-paid = Insgesamt bezahlt
 purchase-unpaid = Noch zu zahlen
 purchase-owed = Noch zu erstatten
 purchase-invoice-reduced = Von der Rechnung abgezogen
+purchase-original-order = Ursprüngliche Bestellung
 purchase-adjustment = Sonstige Anpassungen

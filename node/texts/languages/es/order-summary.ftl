@@ -18,4 +18,5 @@ purchase-net-paid = Total pagado
 purchase-unpaid = Pendiente de pago
 purchase-owed = Pendiente de devolución
 purchase-invoice-reduced = Descontado de la factura
+purchase-original-order = Pedido original
 purchase-adjustment = Otros ajustes

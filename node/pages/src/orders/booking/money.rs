@@ -1,8 +1,8 @@
 //! The section of the booking page that has a purchase's amounts, payments and refunds.
 
-use marquee_ledger::Order;
 use marquee_ledger::money::granting_orders;
 use marquee_ledger::orders::order::{OrderStatus, Refund, RefundStatus};
+use marquee_ledger::{Order, OrderId};
 use marquee_services::problem::Problem;
 use marquee_texts::FormattedTime;
 use marquee_views::orders::donations::{donation_line, donation_note_lines, open_donation};
@@ -26,8 +26,8 @@ pub(super) struct MoneySection {
     /// The seller's text for a donation that was not refunded.
     pub(crate) donation_note: Vec<String>,
     pub(crate) is_tax_recorded: bool,
-    /// The extra payment for each exchange, with the name of its new item.
-    pub(crate) exchanges: Vec<(String, Option<String>)>,
+    /// The [amounts of exchanges](exchange_amounts), each with the name of its item.
+    pub(crate) exchanges: Vec<(SummaryRow, Option<String>)>,
     /// Each with the name of its item.
     pub(crate) refunds: Vec<(RefundView, Option<String>)>,
     /// The changes without a line of their own, such as a reduced invoice or cash rounding.
@@ -63,16 +63,18 @@ impl MoneySection {
             || paid.iter().any(|order| order.paid_by_cards() > 0 || !order.refunds.is_empty());
         let mut listed: i64 =
             if together.len() > 1 { together.iter().map(|order| order.total).sum() } else { order.total };
-        let mut exchanges = Vec::new();
-        for new in paid.iter().filter(|other| other.id != order.id) {
-            let extra = new.completed_replacement().map_or(0, |replaced| new.total - replaced.credit);
-            if extra > 0 {
-                listed += extra;
-                exchanges.push((
-                    texts.money(extra, new.currency),
-                    purchase.details.item(new.id).map(PurchaseItem::label),
-                ));
+        let row = |key: &str, amount: i64| {
+            let sign = if amount < 0 { "−" } else { "" };
+            SummaryRow {
+                label: texts.t(key).into_owned(),
+                amount: format!("{sign}{}", texts.money(amount.abs(), order.currency)),
             }
+        };
+        let mut exchanges = Vec::new();
+        for (key, amount, item) in exchange_amounts(order, paid) {
+            listed += amount;
+            let item = item.and_then(|id| purchase.details.item(id));
+            exchanges.push((row(key, amount), item.map(PurchaseItem::label)));
         }
         let mut refunds = Vec::new();
         for (payer, refund, item) in purchase_refunds(paid, &purchase.details) {
@@ -86,18 +88,10 @@ impl MoneySection {
         let was_booked = matches!(order.status, OrderStatus::Booked | OrderStatus::Cancelled);
         let rest = history.final_amount - listed;
         let adjustment = (was_booked && rest != 0).then(|| {
-            let key = match rest {
-                ..0 if order.replacement().is_some() => "exchange-paid-by-credit",
-                ..0 if paid.iter().any(Order::is_on_invoice) => "purchase-invoice-reduced",
-                _other => "purchase-adjustment",
-            };
-            let sign = if rest < 0 { "−" } else { "" };
-            SummaryRow {
-                label: texts.t(key).into_owned(),
-                amount: format!("{sign}{}", texts.money(rest.abs(), order.currency)),
-            }
+            let is_reduction = rest < 0 && paid.iter().any(Order::is_on_invoice);
+            row(if is_reduction { "purchase-invoice-reduced" } else { "purchase-adjustment" }, rest)
         });
-        let has_history = has_history || adjustment.is_some();
+        let has_history = has_history || adjustment.is_some() || !exchanges.is_empty();
         Ok(Self {
             placed: texts.format_time(order.placed_at_ms, &first.performance.zone, app.now_ms()),
             payment: describe_payment(texts, together.first().unwrap_or(order)),
@@ -110,6 +104,23 @@ impl MoneySection {
             history: has_history.then_some(history),
         })
     }
+}
+
+/// Returns the amounts that exchanges add to the total of the `first` visible order, each with the key of its label and
+/// the order that it is for. If `first` is itself an exchange, they begin with its credit and the original checkout.
+fn exchange_amounts(first: &Order, paid: &[Order]) -> Vec<(&'static str, i64, Option<OrderId>)> {
+    let mut amounts = Vec::new();
+    if let Some(replaced) = first.completed_replacement() {
+        let original = paid.iter().filter(|other| other.replacement().is_none());
+        amounts.push(("exchange-paid-by-credit", -replaced.credit, None));
+        amounts.push(("purchase-original-order", original.map(|other| other.total).sum::<i64>(), None));
+    }
+    for new in paid.iter().filter(|other| other.id != first.id) {
+        let extra = new.completed_replacement().map_or(0, |replaced| new.total - replaced.credit);
+        amounts.push(("exchange-refund-reason", extra, Some(new.id)));
+    }
+    amounts.retain(|(_key, amount, _order)| *amount != 0);
+    amounts
 }
 
 /// Returns the refunds of a purchase's `orders`, oldest first. Each comes with the order whose payment it draws on, and
