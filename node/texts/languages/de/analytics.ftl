@@ -23,6 +23,7 @@ sales-net = Nach Erstattungen
 sales-net-seasons = Davon Abonnements und Festivalpässe
 sales-net-singles = Davon Einzeltickets
 sales-tickets = Verkaufte Tickets
+sales-tickets-gross = Verkaufte Tickets, inklusive stornierter
 sales-cancelled = Stornierte Tickets
 sales-views = Aufrufe der Ticketseite
 sales-views-words = insgesamt; dann reserviert: { $holds }, gekauft: { $bought }

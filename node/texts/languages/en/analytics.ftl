@@ -23,6 +23,7 @@ sales-net = After refunds
 sales-net-seasons = Of which season tickets and festival passes
 sales-net-singles = Of which single tickets
 sales-tickets = Tickets sold
+sales-tickets-gross = Tickets sold, including canceled
 sales-cancelled = Tickets canceled
 sales-views = Ticket page views
 sales-views-words = all time; reservations: { $holds }, orders: { $bought }

@@ -23,6 +23,7 @@ sales-net = Tras reembolsos
 sales-net-seasons = De ello, abonos y pases de festival
 sales-net-singles = De ello, entradas sueltas
 sales-tickets = Entradas vendidas
+sales-tickets-gross = Entradas vendidas, incluidas las canceladas
 sales-cancelled = Entradas canceladas
 sales-views = Visitas a la página de entradas
 sales-views-words = en total; reservas: { $holds }, compras: { $bought }
