@@ -16,6 +16,7 @@ use utoipa::ToSchema;
 
 use crate::messaging::organizer_messages::require_email_enabled;
 use crate::messaging::queries::OnWaitlistQuery;
+use crate::organizations::payouts::payment_blocks::seller_id;
 use crate::sales::SalesError;
 use crate::waiting_room::queue::room_status;
 use crate::waitlist::offers::ConfirmationToken;
@@ -173,9 +174,8 @@ pub async fn own_entries(
     let Some(account) = account.filter(|account| account.address.is_proved) else { return Ok(Vec::new()) };
     let mut entries = offers::find_entries(replica, &account.email, only).await?;
     if let Some(host) = &context.seller_host {
-        entries.retain(|(performance, _status)| {
-            context.selling().seller_id(*performance) == Some(host.organization)
-        });
+        let catalog = replica.catalog_cache().read();
+        entries.retain(|(performance, _status)| seller_id(&catalog, *performance) == Some(host.organization));
     }
     Ok(entries)
 }
