@@ -31,6 +31,8 @@ let isEdited = false;
 let queued;
 /** The total that the buyer saw when pressing Pay, if changes were still unsaved then. @type {string | undefined} */
 let pressedTotal;
+/** Resolves when Pay is no longer pressed. */
+let release = Promise.resolve();
 
 const shownTotal = () => String(["expected_total", "expected_rest"].map((name) => new FormData(form).get(name)));
 const totalIfUnsaved = () => (saving || isEdited ? shownTotal() : undefined);
@@ -47,8 +49,13 @@ order.addEventListener("keydown", (event) => {
   save();
 });
 
-// Pressing the button ends the edit of a field, whose new total can arrive before the button is released.
-payButton.addEventListener("pointerdown", () => (pressedTotal = totalIfUnsaved()));
+// Pressing the button ends the edit of a field, whose new total can arrive before the click.
+payButton.addEventListener("pointerdown", () => {
+  pressedTotal = totalIfUnsaved();
+  release = new Promise((resolve) => {
+    for (const type of ["pointerup", "pointercancel", "contextmenu"]) addEventListener(type, () => setTimeout(resolve), { once: true });
+  });
+});
 
 // Captured at the document, so that it runs before the payment form asks for a token.
 document.addEventListener("submit", (event) => {
@@ -117,6 +124,8 @@ async function sendQueued() {
       // The hold has expired or was ordered in another tab.
       if (response.redirected || response.status === 410) return location.assign(form.action);
       const page = new DOMParser().parseFromString(await response.text(), "text/html");
+      // A new line in the order would move the button away from the pointer.
+      await release;
       if (!queued && !isEdited) show(page);
     }
   } catch {
