@@ -3,6 +3,7 @@
  * the notices, the cancellation terms and the button's label are taken from it, so the buyer's details and the payment form stay as they are.
  */
 
+import { hasRestoredChoices, saveDraft } from "./checkout-draft.js";
 import { announcer, make } from "./elements.js";
 import { noteCheckout } from "./hold/own.js";
 import { askForReview, isInReview, payButton, reveal, showPayProblem } from "./pay-button.js";
@@ -65,6 +66,8 @@ document.addEventListener("submit", (event) => {
   event.preventDefault();
   event.stopPropagation();
 }, { capture: true });
+
+if (hasRestoredChoices) save();
 
 /**
  * Returns whether the order can be placed, or else shows why not.
@@ -151,6 +154,7 @@ function show(page) {
   say(find(".fault", order)?.textContent ?? (find("#rest") ?? find(".total", order)).innerText);
   noteCheckout(find("[data-hold]", page).dataset);
   showAttendees(page);
+  saveDraft();
   showPayment(page);
   if (find(ALERTS)) reveal(find(ALERTS));
 }

@@ -35,6 +35,7 @@ before(async () => {
     prices: ["front", "rear"].flatMap((category) => [{ category, amount: 4000 }, { category, concession: "child", amount: 2000 }]),
     tax: { rate_percent: "19", included: true, rounding: "line" },
     add_ons: [{ key: "program", name: "Program", amount: 500, max_per_order: 10 }], questions: [{ key: "diet", label: "Your diet" }],
+    donation: { name: "New roof", suggested_amounts: [200] },
   }));
   await organizer("POST", `/v1/events/${event}/promo-codes`, { code: "SPRING", percent_off: "25" });
 });
@@ -88,6 +89,25 @@ test("a type change and a code keep the hold, the buyer's details and the paymen
   assert.equal(await page.getByTestId("payment-form").getAttribute("data-amount"), "1500");
   await page.getByTestId("pay").filter({ hasText: "$15.00" }).click();
   await page.locator("[data-testid=order-status][data-status=booked]").waitFor();
+
+  // Other seats keep the code, the donation, the add-on and the consent.
+  await checkOut(page, performance, "pia@example.org", "Pia Payer");
+  await page.waitForLoadState();
+  await page.locator("[name=marketing_consent]").check();
+  await page.getByTestId("donation").getByText("$2.00").click();
+  await totalIs(page, "$42.00");
+  await page.getByTestId("add-on").fill("1");
+  await page.getByTestId("add-on").press("Enter");
+  await totalIs(page, "$47.00");
+  await page.getByText("Have a promo code?").click();
+  await page.getByTestId("code").fill("spring");
+  await page.getByTestId("code").press("Enter");
+  await totalIs(page, "$37.00");
+  await page.getByTestId("release").click();
+  await page.waitForURL("**/performances/**");
+  await checkOut(page, performance, "pia@example.org", "Pia Payer");
+  await totalIs(page, "$37.00");
+  assert.ok(await page.locator("[name=marketing_consent]").isChecked());
   assert.deepEqual(wrong, []);
   await context.close();
 });
@@ -264,6 +284,13 @@ test("another ticket gets a name field, and the typed names stay", async () => {
   await page.getByLabel("One more").click();
   await names.nth(1).fill("Jo Berg");
   assert.equal(await names.first().inputValue(), "Ida Lund");
+  await page.getByTestId("release").click();
+  await page.locator("#ticket-form[data-ready]").waitFor();
+  await page.getByLabel("Quantity: Adult").fill("2");
+  await page.getByRole("button", { name: "Continue" }).click();
+  await page.getByTestId("pay").waitFor();
+  await page.waitForLoadState();
+  assert.deepEqual([await names.first().inputValue(), await names.last().inputValue()], ["Ida Lund", "Jo Berg"], "other tickets keep the names");
   await inspect(page, "names-checkout");
   await page.locator("[name=name]").fill("Ada");
   await page.locator("[name=email]").fill("ada@example.com");

@@ -345,6 +345,7 @@ test("when somebody else saves meanwhile, it is said, and nothing of either is l
   await openEditor(page, `/organizer/halls/${hall.id}`);
   await things(page, "block").click();
   await page.getByTestId("field-rows").fill("5");
+  await page.getByTestId("selection-count").getByText(`${5 * seat_map.sections[0].blocks[0].seats} seats`).waitFor();
   seat_map.sections[0].blocks[0].seats = 7;
   await organizer("PUT", `/v1/halls/${hall.id}/seat-map`, seat_map, { "if-match": `"${hall.version}"` });
 

@@ -4,6 +4,7 @@ org-organize = Dashboard
 org-value-add = Hinzufügen
 org-value-remove = Diesen Wert entfernen
 org-warnings = Vor dem Speichern prüfen
+org-input-restored = Dieses Formular zeigt Ihre früheren Eingaben, die möglicherweise noch nicht gespeichert sind.
 org-save-anyway = Trotzdem speichern
 org-optional = optional
 org-save = Speichern

@@ -4,6 +4,7 @@ org-organize = Dashboard
 org-value-add = Add
 org-value-remove = Remove this value
 org-warnings = Check before saving
+org-input-restored = This form shows your earlier input, which may not be saved yet.
 org-save-anyway = Save anyway
 org-optional = optional
 org-save = Save

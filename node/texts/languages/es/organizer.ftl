@@ -4,6 +4,7 @@ org-organize = Panel
 org-value-add = Añadir
 org-value-remove = Quitar este valor
 org-warnings = Revisar antes de guardar
+org-input-restored = Este formulario muestra lo que escribió antes, que quizá aún no se haya guardado.
 org-save-anyway = Guardar de todos modos
 org-optional = opcional
 org-save = Guardar
