@@ -158,7 +158,7 @@ const KIND_WORDS: &[(Kind, &str)] = &[
         "concert concerts gig gigs music band bands konzert konzerte musik concierto conciertos musica \
          musique",
     ),
-    (Kind::Theatre, "play plays schauspiel stuck stucke teatro obra obras"),
+    (Kind::Theatre, "play plays schauspiel stuck stucke teatro obra obras peca pecas"),
     (Kind::Musical, "musical musicals musicales musicais"),
     (Kind::Opera, "opera operas oper opern lopera"),
     (Kind::Dance, "ballet ballets ballett tanz danza baile danse danca"),

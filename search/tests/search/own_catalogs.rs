@@ -46,6 +46,7 @@ fn titles_are_found_in_every_language_of_the_page() {
         "Bruno Mars",
         "Pour Some Sugar",
         "Mardi Gras Ball",
+        "One Piece",
     ];
     let index = index_of_plays(&all);
     for language in [None, Some(QueryLanguage::French), Some(QueryLanguage::Portuguese)] {
@@ -69,6 +70,11 @@ fn an_ambiguous_word_is_a_condition_only_in_its_language() {
     // A title in the other language does not hide the date.
     assert!(has_dates(Some(QueryLanguage::Portuguese), "amanhã Les Enfants du Paradis"));
     assert!(has_dates(None, "Les Enfants du Paradis amanhã"));
+
+    for text in ["peça", "peças", "peça quarta"] {
+        assert_eq!(titles(&index, Some(QueryLanguage::Portuguese), text), ["Hamlet"], "{text}");
+    }
+    assert_eq!(titles(&index, Some(QueryLanguage::French), "pièce hamlet"), ["Hamlet"]);
 }
 
 #[test]
