@@ -216,9 +216,11 @@ impl LinkedText {
     }
 }
 
-/// Converts a key to sentence case: `senior_citizen` → `Senior citizen`.
+/// Converts a key to sentence case: `senior_citizen` → `Senior citizen`. A text with a capital letter is a name as
+/// the seller typed it, and keeps its hyphens: `Meia-entrada`.
 pub fn to_sentence_case(key: &str) -> String {
-    let words = key.replace(['_', '-'], " ");
+    let separators: &[char] = if key.contains(char::is_uppercase) { &['_'] } else { &['_', '-'] };
+    let words = key.replace(separators, " ");
     let mut letters = words.chars();
     letters.next().map_or_else(String::new, |first| first.to_uppercase().chain(letters).collect())
 }
