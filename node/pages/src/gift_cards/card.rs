@@ -18,6 +18,7 @@ use marquee_services::gift_cards::{
 };
 use marquee_services::imports::{card_file, order_file};
 use marquee_services::problem::Problem;
+use marquee_state::catalog::terms::country_currency;
 use marquee_views::gift_cards::sold_cards::render_issued_card;
 
 use crate::back_office::access::OrganizerContext;
@@ -28,7 +29,6 @@ use crate::back_office::forms::form_state::FormState;
 use crate::back_office::view_models::Breadcrumb;
 use crate::gift_cards::balance::CardView;
 use crate::imports::orders::SheetImportPage;
-use crate::pricing::local_currency::local_currency;
 use crate::site::error_pages::ProblemView;
 use crate::site::page_context::{NavItem, PageLayout, PostedForm, redirect_to};
 use crate::support::staff_names::load_account_names;
@@ -407,6 +407,6 @@ fn default_currency(organizer: &OrganizerContext, venue: VenueId) -> String {
     let catalog = organizer.app.replica.catalog_cache().read();
     let next =
         catalog.upcoming_at_venue(venue, organizer.localizer.now_ms()).next().map(|next| next.sale.currency);
-    let currency = next.or_else(|| local_currency(&catalog.venue(venue)?.facts.country));
+    let currency = next.or_else(|| country_currency(&catalog.venue(venue)?.facts.country));
     currency.map(|currency| currency.to_string()).unwrap_or_default()
 }

@@ -12,6 +12,7 @@ use marquee_services::accounting::statements::parse_currency;
 use marquee_services::gift_cards::products::{delete_product, list_products, save_product};
 use marquee_services::problem::Problem;
 use marquee_state::catalog::entity::Venue;
+use marquee_state::catalog::terms::country_currency;
 
 use crate::back_office::access::OrganizerContext;
 use crate::back_office::forms::form::{Field, FieldErrors, FieldGroup, FieldOption, FormValues, FormView};
@@ -19,7 +20,6 @@ use crate::back_office::forms::form_state::FormState;
 use crate::back_office::localizer::Localizer;
 use crate::back_office::view_models::Breadcrumb;
 use crate::gift_cards::shop::ProductView;
-use crate::pricing::local_currency::local_currency;
 use crate::site::error_pages::ProblemView;
 use crate::site::page_context::{EmptyForm, NavItem, PageContext, PageLayout, PostedForm, redirect_to};
 
@@ -127,7 +127,7 @@ fn parse_product(values: &FormValues, currency: Currency, errors: &mut FieldErro
 fn default_values(organizer: &OrganizerContext, venue: &Venue, is_pass: bool) -> FormValues {
     let catalog = organizer.app.replica.catalog_cache().read();
     let latest = catalog.venue_schedule(venue.id, 0..u64::MAX).next_back().map(|latest| latest.sale.currency);
-    let currency = latest.or_else(|| local_currency(&venue.facts.country));
+    let currency = latest.or_else(|| country_currency(&venue.facts.country));
     let mut values = FormValues::from_pairs([
         ("kind", if is_pass { "pass" } else { "gift_card" }),
         ("visits", "10"),

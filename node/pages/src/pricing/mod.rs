@@ -3,7 +3,6 @@
 pub(crate) mod category_rows;
 pub(crate) mod code_link;
 pub(crate) mod list_conditions;
-pub(crate) mod local_currency;
 pub(crate) mod price_lists;
 pub(crate) mod promo_codes;
 pub(crate) mod rules_form;

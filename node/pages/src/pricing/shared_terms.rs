@@ -16,7 +16,9 @@ use marquee_services::pricing::terms::{
 };
 use marquee_services::problem::{Problem, kinds};
 use marquee_state::catalog::entity::PriceCategory;
-use marquee_state::catalog::terms::{ListChoice, PartialTerms, TermsField, TermsLayer, TermsScope};
+use marquee_state::catalog::terms::{
+    ListChoice, PartialTerms, TermsField, TermsLayer, TermsScope, country_currency,
+};
 use marquee_state::catalog::validation::FieldFaults;
 use marquee_state::organizations::{Permission, Resource};
 
@@ -30,7 +32,6 @@ use crate::back_office::access::OrganizerContext;
 use crate::back_office::forms::form::{Field, FieldGroup, FormValues};
 use crate::back_office::forms::form_state::FormState;
 use crate::back_office::view_models::Breadcrumb;
-use crate::pricing::local_currency::local_currency;
 use crate::site::page_context::{PostedForm, redirect_to};
 
 /// The hidden field with the digest of a table that was prefilled from the [`CurrentPrices`]. A preview keeps it,
@@ -272,7 +273,7 @@ impl LayerForm {
         let suggested_currency = self.venues.iter().find_map(|id| {
             let next = catalog.upcoming_at_venue(*id, context.now_ms()).next();
             next.map(|performance| performance.sale.currency)
-                .or_else(|| local_currency(&catalog.venue(*id)?.facts.country))
+                .or_else(|| country_currency(&catalog.venue(*id)?.facts.country))
         });
         TermsEditor {
             localizer: self.organizer.localizer,

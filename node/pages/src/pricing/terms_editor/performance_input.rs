@@ -13,7 +13,7 @@ use marquee_state::catalog::command::PerformanceOffer;
 use marquee_state::catalog::entity::Schedule;
 use marquee_state::catalog::rules::RuleChange;
 use marquee_state::catalog::terms::{
-    ListChoice, PartialTerms, ResolvedTerms, TermsField, TermsRequest, TermsSource,
+    ListChoice, PartialTerms, ResolvedTerms, TermsField, TermsRequest, TermsSource, country_currency,
 };
 use marquee_state::catalog::validation::FieldFaults;
 
@@ -23,7 +23,6 @@ use crate::back_office::access::OrganizerContext;
 use crate::back_office::forms::form::{FieldErrors, FormValues, first_pointer_segment};
 use crate::back_office::forms::form_state::FormState;
 use crate::back_office::localizer::Localizer;
-use crate::pricing::local_currency::local_currency;
 use crate::pricing::rules_form;
 
 pub(crate) const INHERITED_TYPES: &str = "inherited_types";
@@ -83,7 +82,7 @@ impl EnteredTerms {
             &editor.inherited,
             country,
         )
-        .or_else(|| local_currency(country));
+        .or_else(|| country_currency(country));
         form.currency = fields.get_non_empty("currency");
         if form.currency.is_none() && default != editor.inherited.terms.currency {
             match default {
