@@ -9,12 +9,12 @@
 //! - **Node** settings: [`Node`] (name and location), [`Http`], [`NodeNetwork`], [`Dns`], [`Storage`],
 //!   [`Limits`], [`Logging`]. They may differ between nodes.
 //! - **Cluster** settings, under `[cluster.…]`: [`SalesDefaults`], [`Accounts`], [`Payments`], [`Mail`], [`RelaySettings`],
-//!   [`VisitorQuotas`], [`Wallets`], [`Webhooks`], [`Replication`], [`ArchiveSettings`], [`Region`]s, [`CredentialLifetimes`]. A cluster replicates them as [`SharedSettings`].
+//!   [`VisitorQuotas`], [`Wallets`], [`Webhooks`], [`Replication`], [`ArchiveSettings`], [`Region`]s, `CredentialLifetimes`. A cluster replicates them as [`SharedSettings`].
 //!   A venue's home node can change, and a failover must not change the rules for customers.
 //!
 //! # Validation
 //!
-//! Unknown keys and out-of-range values are rejected. A [`ConfigError`] gives the file, line, column and key, and
+//! Unknown keys and out-of-range values are rejected. A `ConfigError` gives the file, line, column and key, and
 //! describes the accepted values:
 //!
 //! ```text
@@ -22,7 +22,7 @@
 //! ```
 //!
 //! Values are parsed into types that cannot hold an invalid value ([`ListenAddress`], [`PublicUrl`],
-//! [`Network`], [`NodeName`]). Durations are [`std::time::Duration`], written as `"10m"` or `"250ms"`. Sizes
+//! [`Network`], `NodeName`). Durations are [`std::time::Duration`], written as `"10m"` or `"250ms"`. Sizes
 //! are [`ByteSize`], written as `"1MiB"`. Secrets ([`Secret`]) never appear in logs: the file specifies where
 //! to find each one ([`SecretSource`]), and the node reads it at startup.
 //!

@@ -27,7 +27,7 @@ impl Location {
     /// Creates a location from a latitude and a longitude, in degrees.
     ///
     /// # Errors
-    /// [`NotALocation`] if either is out of range.
+    /// `NotALocation` if either is out of range.
     pub fn new(lat_deg: f64, lon_deg: f64) -> Result<Self, NotALocation> {
         let valid = (-90.0..=90.0).contains(&lat_deg) && (-180.0..=180.0).contains(&lon_deg);
         if valid { Ok(Self { lat_deg, lon_deg }) } else { Err(NotALocation) }

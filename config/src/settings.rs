@@ -89,7 +89,7 @@ impl Settings {
     /// Reads and validates the file at `path`.
     ///
     /// # Errors
-    /// [`LoadError`] if the file is unreadable, empty or invalid. Only the first error is reported.
+    /// `LoadError` if the file is unreadable, empty or invalid. Only the first error is reported.
     pub fn load(path: &Path) -> Result<Self, LoadError> {
         let file = path.display().to_string();
         match std::fs::read_to_string(path) {
@@ -104,7 +104,7 @@ impl Settings {
     /// Parses and validates `text`. `file` is the file name used in errors.
     ///
     /// # Errors
-    /// The first [`ConfigError`].
+    /// The first `ConfigError`.
     pub fn parse(text: &str, file: &str) -> Result<Self, ConfigError> {
         let document = TomlDocument::new(text, file)?;
         let settings = document.parse_settings()?;

@@ -13,8 +13,8 @@
 //!
 //! [`load`] is the load generator. It shares the machine with the node that it measures, so its
 //! [`connection`](load::connection) is a plain socket with minimal HTTP/1.1 parsing. A
-//! [`LoadGenerator`](load::generator::LoadGenerator) of [`Customer`](load::customer::Customer)s sends requests either as fast as
-//! the node responds or at a fixed rate. The [`Meter`](load::meter::Meter) records results over time, and the
+//! [`LoadGenerator`](load::generator::LoadGenerator) of `Customer`s sends requests either as fast as
+//! the node responds or at a fixed rate. The `Meter` records results over time, and the
 //! [`report`](load::report) prints them. The [`audit`](load::audit) reads everything back, because a
 //! throughput figure is worthless if a seat was sold twice.
 //!

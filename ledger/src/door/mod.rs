@@ -309,7 +309,7 @@ pub struct TicketAttendance {
     pub entries: u32,
     /// Number of exits. Never exceeds `entries`.
     pub exits: u32,
-    /// Up to [`MAX_PASSAGES_PER_TICKET`] entries and exits, in the order in which the ledger received them.
+    /// Up to `MAX_PASSAGES_PER_TICKET` entries and exits, in the order in which the ledger received them.
     pub passages: Vec<GatePassage>,
     /// Time at which the ledger received the last entry, exit or undo, in Unix milliseconds.
     pub changed_at_ms: u64,

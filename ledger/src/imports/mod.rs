@@ -5,7 +5,7 @@
 //! tax that the other system declared.
 //!
 //! A row is identified by its performance, its order's reference and its barcode. Without a barcode, its seat or area
-//! and its ticket type take that role. Neither the file nor the [`ImportId`](crate::ids::ImportId) matters, so any
+//! and its ticket type take that role. Neither the file nor the [`ImportId`] matters, so any
 //! export of the same data can be imported again.
 //!
 //! An old barcode is unique within a performance. It stands for its ticket's [first code](OLD_BARCODE_SERIAL), so both

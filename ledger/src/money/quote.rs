@@ -1,8 +1,8 @@
 //! The total of a purchase, the parts of a refund, and cancellation deadlines. Amounts are in minor units.
 //!
 //! Quote a refund with [`PurchaseView`](crate::money::PurchaseView).
-//! [`refund_quote`](crate::legacy::quotes::refund_quote) and
-//! [`full_refund_quote`](crate::legacy::quotes::full_refund_quote) are the rules below feature level 15, which see only
+//! `refund_quote` and
+//! `full_refund_quote` are the rules below feature level 15, which see only
 //! one order.
 
 use crate::catalog::terms::{Rescheduling, Terms};

@@ -168,7 +168,7 @@ pub enum WaitlistCommand {
 /// The reason why a waitlist rejected a command.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize, thiserror::Error)]
 pub enum WaitlistRefusal {
-    /// The list has [`WAITING_PARTIES_MAX`] waiting parties.
+    /// The list has `WAITING_PARTIES_MAX` waiting parties.
     #[error("the waitlist is full")]
     #[stored(since = 12)]
     Full,

@@ -90,7 +90,7 @@ impl From<&read::Performance> for SeatAvailability {
 
 impl SeatAvailability {
     /// Adds the withheld tickets to the capacity, because a
-    /// [`read::Performance`](marquee_ledger::store::read::Performance) lacks them.
+    /// [`read::Performance`] lacks them.
     #[must_use]
     pub fn with_withheld(self, areas: &[AreaCount]) -> Self {
         Self {

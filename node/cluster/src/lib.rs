@@ -18,7 +18,7 @@
 //! | [`public_cache`] | public data cached on every node: catalog, directory and seat availability |
 //! | [`availability`] | the tickets that the public can buy: "sold out", "left" and "from" |
 //! | [`images`] | distributing image files to the nodes that need them |
-//! | [`settings`], [`named_records`], [`limits`] | the settings, records and sales limits of the whole cluster |
+//! | [`settings`], `named_records`, [`limits`] | the settings, records and sales limits of the whole cluster |
 //! | [`local_records`] | durable records that belong to one node |
 //! | [`key_rotation`] | distributing and activating new signing keys |
 //! | [`timekeeper`] | the clock that timestamps log entries |

@@ -8,7 +8,7 @@
 //! | Required authorization | [`AccessRule`], with its [`Permission`] |
 //! | Rate limit | [`RateLimitClass`] |
 //! | Body size limit | [`BodyLimit`] |
-//! | API, page or image | [`RouteKind`] |
+//! | API, page or image | `RouteKind` |
 //! | Cost, 1 or 4 | [`Route::cost`] |
 //! | Behavior under overload | [`Shedding`] |
 //! | Caches that may store the response | [`Caching`] |

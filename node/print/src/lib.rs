@@ -7,7 +7,7 @@
 //! accents or as an empty box, and pictographs are dropped. A ticket therefore always prints, and its code
 //! and numbers are always legible.
 //!
-//! Modules, in reading order: `fonts` has the fonts; [`typeface`] measures text and breaks lines; `text_run`
+//! Modules, in reading order: `fonts` has the fonts; `typeface` measures text and breaks lines; `text_run`
 //! splits a line by font and direction; [`qr_code`] encodes QR codes; `painter` draws on a page and tags the
 //! content for screen readers; `column` stacks blocks; [`ticket`] lays out tickets for each paper format, and
 //! [`receipt`] till receipts, which [`invoice`] puts on A4 pages; `pdf_compression` shrinks the finished file;

@@ -183,7 +183,7 @@ pub(crate) fn render_pdf_with_seller(
     render_bookings_pdf(std::slice::from_ref(sheet), seller, paper)
 }
 
-/// Like [`render_pdf_with_seller`], for several bookings. Each starts on a new page, and the first names the document.
+/// Like `render_pdf_with_seller`, for several bookings. Each starts on a new page, and the first names the document.
 ///
 /// # Errors
 /// Fails if there is no booking, a code is too long or the PDF cannot be written.

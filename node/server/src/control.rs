@@ -45,7 +45,7 @@ pub const CONFIRM_CLOCK_ROUTE: &str = "/clock/confirm";
 pub const CONFIRM_RESTORE_ROUTE: &str = "/restore/confirm";
 /// Path that returns the node's [`Diagnostics`].
 pub const DIAGNOSTICS_ROUTE: &str = "/diagnostics";
-/// Path that plans or carries out a [`recovery`](crate::recovery).
+/// Path that plans or carries out a [`recovery`].
 pub const RECOVERY_ROUTE: &str = "/recovery";
 /// Path that returns an operator's access token, for commands that do not have the storage key.
 pub const OPERATOR_TOKEN_ROUTE: &str = "/operator-token";

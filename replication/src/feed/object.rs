@@ -19,7 +19,7 @@ pub(crate) const EPHEMERAL_BYTES_MAX: usize = 64 << 10;
 pub struct FeedKey {
     /// The object's type. Opaque to the feed.
     pub kind: u8,
-    /// The object's id within its type. At most [`ID_BYTES_MAX`] bytes.
+    /// The object's id within its type. At most `ID_BYTES_MAX` bytes.
     pub id: Bytes,
 }
 
@@ -93,7 +93,7 @@ pub struct EphemeralObject {
     pub key: FeedKey,
     /// The leader's term, and a sequence number that increases within it. The higher one wins.
     pub seq: (u64, u64),
-    /// The content, at most [`EPHEMERAL_BYTES_MAX`] bytes. Empty if there is no longer a value.
+    /// The content, at most `EPHEMERAL_BYTES_MAX` bytes. Empty if there is no longer a value.
     pub body: Bytes,
 }
 

@@ -11,7 +11,7 @@
 //! * chitchat identifies peers by socket address, so it gets synthetic addresses that encode node ids; see
 //!   `addresses`.
 //! * A digest lists every node, so exchanges grow with the cluster. The interval between them grows
-//!   accordingly, starting at [`GossipOptions::interval`] (see [`exchange_interval`]). Bandwidth per node thus stays
+//!   accordingly, starting at [`GossipOptions::interval`] (see `exchange_interval`). Bandwidth per node thus stays
 //!   constant, and values spread more slowly in a large cluster. Nothing urgent depends on gossip: failures
 //!   spread through the membership protocol, the catalog through the feed, and leadership through the groups.
 //!   Gossip is how the rest of the cluster eventually learns about them.

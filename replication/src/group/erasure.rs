@@ -54,7 +54,7 @@ impl<M: Machine> Group<M> {
         Ok(self.erasure_marks()?.tables.into_keys().collect())
     }
 
-    /// Like [`rewrite_rows`](Self::rewrite_rows), but only for the [erased tables](Self::erased_tables).
+    /// Writes all rows of the [erased tables](Self::erased_tables) again, so that their old pages can be overwritten.
     ///
     /// # Errors
     /// Fails if the store is closed, or if the state cannot be read or written.

@@ -17,14 +17,14 @@
 //! The simulation does not cover HTTP, pages, sessions, QUIC, certificates, processes or a store's threads.
 //! The store's loops run as tasks, which can be delayed or stopped permanently at each step. Only
 //! [`self_repair`] runs the production code that opens, closes and deletes replicas. The other scenarios use a
-//! simpler loop in [`sim_node`], which never closes one.
+//! simpler loop in `sim_node`, which never closes one.
 //!
 //! # Phases of a run
 //!
-//! The [`admin`] module builds a cluster with the same commands that operators use. Customers start buying,
+//! The `admin` module builds a cluster with the same commands that operators use. Customers start buying,
 //! and the seed's fault [plan] is executed. Then all faults are healed, and `convergence` waits for
 //! convergence: every group makes progress, all replicas have equal rows, and all nodes have the same
-//! catalog. The [auditor] checks invariants throughout, and each seat's [history] is checked at the end. A
+//! catalog. The auditor checks invariants throughout, and each seat's history is checked at the end. A
 //! violation is reported with its seed, which reproduces it: two runs of a seed have byte-identical [trace]s.
 //!
 //! A run also reports which rare [situations](situation) it reached. Each of them has a [script], which

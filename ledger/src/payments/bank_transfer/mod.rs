@@ -57,7 +57,7 @@ pub enum BankTransferRefusal {
     #[error("too many tickets await a bank transfer")]
     #[stored(since = 12)]
     CapReached,
-    /// The buyer has [`MAX_OPEN_PER_ACCOUNT`] unpaid orders at the venue.
+    /// The buyer has `MAX_OPEN_PER_ACCOUNT` unpaid orders at the venue.
     #[error("the buyer has too many orders that await a bank transfer")]
     #[stored(since = 12)]
     TooManyOpenOrders,

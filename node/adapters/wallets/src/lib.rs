@@ -1,7 +1,7 @@
 //! Tickets as Apple Wallet and Google Wallet passes.
 //!
 //! A [`Pass`] is a snapshot of a ticket's display text. For [`AppleWalletClient`] it becomes a signed file, which the
-//! phone fetches again after a push notification. For [`GoogleWalletClient`] it becomes an object on Google's servers, in
+//! phone fetches again after a push notification. For `GoogleWalletClient` it becomes an object on Google's servers, in
 //! the class of its performance, and a signed link to that object.
 //!
 //! **Architecture invariant**: this crate has no orders, translations, clock or storage. The caller decides

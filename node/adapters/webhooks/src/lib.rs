@@ -5,7 +5,7 @@
 //! caller decides which endpoints receive which events and how often to retry.
 //!
 //! Organizers can enter any URL, so requests are protected against server-side request forgery (SSRF). The
-//! host name is resolved once. If any of its IP addresses is not [public](ssrf::is_public_ip), nothing is
+//! host name is resolved once. If any of its IP addresses is not public, nothing is
 //! sent. The connection uses the checked addresses, which prevents DNS rebinding. Redirects are not followed,
 //! and only the start of a response is read.
 //!

@@ -1,7 +1,7 @@
 //! The RPC protocol for requests to a group's leader.
 //!
 //! A request is one frame on a stream of [`Kind::Forward`](marquee_replication::transport::TrafficKind): a version
-//! byte followed by an [`Envelope`] with named fields. The first response frame is a version byte followed by
+//! byte followed by an `Envelope` with named fields. The first response frame is a version byte followed by
 //! a [`Reply`]. Long HTTP bodies and seat updates follow in further frames.
 
 pub mod dead_leaders;

@@ -36,7 +36,7 @@ pub fn serve(switch: &Dispatcher, local: Arc<dyn LocalHandler>) {
     serve_with_filter(switch, local, Arc::new(|_from, envelope| Ok(envelope)));
 }
 
-/// Serves requests, filtering those from confined box offices through [`admission`](crate::box_office::admission).
+/// Serves requests, filtering those from confined box offices through [`admission`].
 pub fn serve_with_admission(
     switch: &Dispatcher,
     local: Arc<dyn LocalHandler>,

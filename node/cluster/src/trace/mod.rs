@@ -1,7 +1,7 @@
 //! The request id and W3C trace id that link the log lines of one request, on all nodes.
 //!
 //! A [`TraceContext`] is a task-local value, which the log formatter reads only when it writes a line. A
-//! `tracing` span would format its fields for every request. [`OrderTraces`] passes the context on to the
+//! `tracing` span would format its fields for every request. `OrderTraces` passes the context on to the
 //! background work of an order.
 //!
 //! Marquee exports no spans, so it keeps the caller's parent id. See <https://www.w3.org/TR/trace-context/>.

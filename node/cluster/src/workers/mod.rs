@@ -346,7 +346,7 @@ impl Worker {
     }
 
     /// Like [`mark_busy`](Self::mark_busy), but never resolves during a shutdown or after a loss of leadership.
-    /// A [paused](Workers::pause_sending_during) worker waits. Otherwise it resolves without yielding.
+    /// A paused worker waits. Otherwise it resolves without yielding.
     #[compile_once]
     pub async fn begin_work(&self) -> BusyGuard<'_> {
         while self.is_paused() {

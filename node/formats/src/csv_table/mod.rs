@@ -28,7 +28,7 @@
 //! yields the most known columns. As in spreadsheet exports, title lines may precede the header and empty
 //! lines may appear anywhere.
 //!
-//! Times are parsed leniently ([`datetime`](crate::datetime)). The order of day and month in `2/6/2027` is inferred
+//! Times are parsed leniently ([`datetime`]). The order of day and month in `2/6/2027` is inferred
 //! from other rows or else from the venue's country, and is reported in a note.
 //!
 //! A row is a patch: values that it does not state are kept or inherited.

@@ -187,7 +187,7 @@ impl ConventionDetector {
 ///
 /// # Errors
 /// Returns a message if the text is [`ParseDateTimeError`] or
-/// [`validation::parse_instant`](marquee_state::catalog::validation::parse_instant) rejects it.
+/// [`validation::parse_instant`] rejects it.
 pub fn parse_instant_ms(text: &str, zone: &TimeZone) -> Result<u64, String> {
     validation::parse_instant(&normalize_for_validation(text, zone)?, zone)
 }

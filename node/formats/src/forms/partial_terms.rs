@@ -245,7 +245,7 @@ impl PartialTermsForm {
         terms
     }
 
-    /// Converts only the sales rules and their quantities; see [`RulesForm::to_changes`].
+    /// Converts only the sales rules and their quantities; see `RulesForm::to_changes`.
     pub fn to_rules(&self, currency: &str, zone: &TimeZone, faults: &mut FieldFaults) -> PartialTerms {
         let form = RulesForm {
             tiers: self

@@ -75,7 +75,7 @@ pub struct TermsForm {
     /// because each seat would be sold twice.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub shares_hall: bool,
-    /// The sales rules to replace; see [`RulesForm::to_changes`](super::RulesForm::to_changes). Import documents do
+    /// The sales rules to replace; see `RulesForm::to_changes`. Import documents do
     /// not have this field.
     #[serde(skip)]
     pub rules: Vec<RuleChange>,

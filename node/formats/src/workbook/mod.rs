@@ -40,7 +40,7 @@ pub const STRUCK: &str = "(struck through)";
 pub struct TableKind {
     /// Recognizes the sheet by its CSV text.
     pub has_header_row: fn(&str) -> bool,
-    /// Whether numbers may be barcodes; see [`NumberFormat::format_code`].
+    /// Whether numbers may be barcodes; see `NumberFormat::format_code`.
     pub has_codes: bool,
     /// Maximum number of cells in a sheet's used range.
     pub cells_max: usize,

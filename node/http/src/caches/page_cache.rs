@@ -1,7 +1,7 @@
 //! Serves the public pages to guests from a cache of compressed copies, without entering the router.
 //!
 //! A page is rendered for a synthetic request that holds only the parts of its cache key. That request has no
-//! guest identity, so the page contains no CSRF token and nothing personal; [`csrf`](crate::credentials::csrf) accepts
+//! guest identity, so the page contains no CSRF token and nothing personal; [`csrf`] accepts
 //! its forms by their origin. Signed-in users, guests who need a token, holders of a waiting room's pass and all
 //! responses other than 200 take the normal path.
 

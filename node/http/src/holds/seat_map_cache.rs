@@ -2,7 +2,7 @@
 //!
 //! A map is encoded and compressed once per seat state, for any number of clients. Encoding a large hall
 //! takes tens of milliseconds, while during an on-sale its seats change every few milliseconds. A large map
-//! is therefore re-encoded at most once per [`LARGE_HALL_TTL`]. Its sequence number shows how current it is, and
+//! is therefore re-encoded at most once per `LARGE_HALL_TTL`. Its sequence number shows how current it is, and
 //! the event stream continues from there.
 
 use std::sync::Arc;

@@ -1,7 +1,7 @@
 //! Hand-written JSON serialization of seat maps. A stadium has 50,000 seats, and thousands of clients request
 //! its map in the first minute of an on-sale.
 //!
-//! Everything that does not depend on seat status is serialized once per seat map ([`SeatMapTemplate`]). A response
+//! Everything that does not depend on seat status is serialized once per seat map (`SeatMapTemplate`). A response
 //! is then built by copying the template and inserting each seat's status.
 
 use bytes::Bytes;

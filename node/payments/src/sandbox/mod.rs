@@ -47,7 +47,7 @@
 //! | `POST /control/fees` | `{charge_minor?, dispute_minor?}`: sets the fees of connected accounts, which start at 0 |
 //! | `POST /control/accounts/{id}/payouts` | `{currency, arrives_as?: {minor, currency}}`: pays out the balance; returns `{id, amount_minor}` |
 //! | `POST /control/payouts/{id}/fail` | returns a payout to the balance |
-//! | `POST /control/faults` | replaces the [`Faults`] |
+//! | `POST /control/faults` | replaces the `Faults` |
 //! | `GET /control/stats` | counters |
 //! | `GET /pay/{id}/{token}` | the approval page of `card_two_step` |
 //! | `GET /form.js`, `GET /form` | the embeddable card form |

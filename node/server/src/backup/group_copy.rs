@@ -2,7 +2,7 @@
 //!
 //! A peer's snapshot is served on a stream of [`TrafficKind::Backup`]:
 //!
-//! 1. The requester sends a [`CopyRequest`].
+//! 1. The requester sends a `CopyRequest`.
 //! 2. The peer opens a snapshot and replies with its [`CopyInfo`], or drops the stream.
 //! 3. The requester sends any frame when it is ready for the rows, or drops the stream.
 //! 4. The peer sends the group's backup records, one per frame.

@@ -77,7 +77,7 @@ impl Responder {
     /// Binds the configured address. For port 0, the operating system chooses one port for both UDP and TCP.
     ///
     /// # Errors
-    /// [`BindError`] if the port is in use or the process lacks permission.
+    /// `BindError` if the port is in use or the process lacks permission.
     #[compile_once]
     pub async fn bind(settings: &Dns, zone: Zone, geo: Arc<GeoRouter>) -> Result<Self, BindError> {
         let wanted = settings.listen.socket_addr();

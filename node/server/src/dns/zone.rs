@@ -96,7 +96,7 @@ impl Zone {
     /// Builds the zone from the configuration. Returns `None` if no zone is configured.
     ///
     /// # Errors
-    /// [`ZoneError`] if a combined name is too long.
+    /// `ZoneError` if a combined name is too long.
     pub fn new(settings: &Settings) -> Result<Option<Self>, ZoneError> {
         let Dns { zone, ttl, answers_max, name_servers, contact, fill_from_other_regions, .. } =
             &settings.dns;

@@ -28,7 +28,7 @@ pub(crate) const MAX_CONCURRENT_VENUES: usize = 16;
 const LATE_PAGES_MAX: usize = 100;
 const LATE_ENTRIES_MAX: usize = 500;
 
-/// A position in [`Books::journal_page`]: a venue, and the number of the last entry that was read there.
+/// A position in `Books::journal_page`: a venue, and the number of the last entry that was read there.
 pub type JournalCursor = (VenueId, u64);
 
 /// The journal entries that a member of an organization has selected.

@@ -1,4 +1,4 @@
-//! Selecting, summing and closing the periods of a seller's [books](crate::accounting::books).
+//! Selecting, summing and closing the periods of a seller's [books].
 
 use jiff::civil::Date;
 use jiff::tz::TimeZone;

@@ -24,10 +24,10 @@ pub struct SessionRequest {
 }
 
 impl AccountService<'_> {
-    /// Like [`sign_in_with`](Self::sign_in_with), without a one-time code.
+    /// Like `sign_in_with`, without a one-time code.
     ///
     /// # Errors
-    /// See [`sign_in_with`](Self::sign_in_with).
+    /// See `sign_in_with`.
     pub async fn sign_in(
         &self,
         key: Option<RequestKey>,

@@ -1,5 +1,5 @@
 //! The search for orders, reservations and subscribers at a venue's own box office. It picks among the kinds of
-//! [`search`](crate::box_office::search), and withholds the details that the caller may not see.
+//! `search`, and withholds the details that the caller may not see.
 
 use std::collections::BTreeSet;
 

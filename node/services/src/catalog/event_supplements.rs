@@ -26,7 +26,7 @@ impl CatalogWriter {
         self.write_events(key, action, notes, Vec::new()).await
     }
 
-    /// Like [`write_with_notes`](Self::write_with_notes), with a ticket policy for each event. Without `policies`, an
+    /// Like `write_with_notes`, with a ticket policy for each event. Without `policies`, an
     /// event keeps its policy.
     ///
     /// # Errors

@@ -251,7 +251,7 @@ impl RequestContext {
         access::buyer_network(self.claims.as_ref(), self.network)
     }
 
-    /// Returns the network whose unpaid-seat limit applies. Unlike [`buyer_network`](Self::buyer_network), it is also
+    /// Returns the network whose unpaid-seat limit applies. Unlike `buyer_network`, it is also
     /// `None` for the team that sells the performance.
     #[must_use]
     pub fn seat_limit_network(&self, performance: PerformanceId) -> Option<ClientNetwork> {

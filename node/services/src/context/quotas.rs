@@ -4,7 +4,7 @@
 //! concurrent requests cannot exceed a quota. It is uncounted if it is then rejected for another reason.
 //!
 //! In this module, `network` is `None` for staff and exempt networks; see
-//! [`RequestContext::buyer_network`](crate::RequestContext::buyer_network).
+//! `RequestContext::buyer_network`.
 
 use std::time::Duration;
 
@@ -417,10 +417,10 @@ impl<'a> Quotas<'a> {
         result
     }
 
-    /// Counts the request. Returns the action id for [`uncount`](Self::uncount) if this call added the charges.
+    /// Counts the request. Returns the action id for `uncount` if this call added the charges.
     ///
     /// # Errors
-    /// See [`enforce`](Self::enforce).
+    /// See `enforce`.
     pub async fn count(&self, key: Option<RequestKey>) -> Result<Option<u128>, Problem> {
         let action = key.map_or_else(
             || u128::from_be_bytes(marquee_state::keys::random_bytes()),

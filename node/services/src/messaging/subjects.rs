@@ -3,7 +3,7 @@
 //! | Subject | Stored as |
 //! |---|---|
 //! | Owner notice | An approval without an account. The last byte of the message id is the kind. |
-//! | Payment problem | A decision about [`PAYMENTS_BLOCKED_MARKER`] |
+//! | Payment problem | A decision about `PAYMENTS_BLOCKED_MARKER` |
 //! | Dismissal | A reserved ticket notice; see [`MessageSubject::dismissed_order`] |
 //!
 //! This list is closed. New subjects are variants of [`DirectSubject`](marquee_state::messages::DirectSubject).

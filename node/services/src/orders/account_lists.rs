@@ -106,7 +106,7 @@ impl SalesService {
         self.list_account_orders_from(account, None, filter, before, limit, group_timeout).await
     }
 
-    /// Like [`list_account_orders_within`](Self::list_account_orders_within), optionally for one seller.
+    /// Like `list_account_orders_within`, optionally for one seller.
     ///
     /// # Errors
     /// If the account's own group does not respond.

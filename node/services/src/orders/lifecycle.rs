@@ -142,7 +142,7 @@ impl SalesService {
         Ok(Buyer { account: Some(account), email, name: name.unwrap_or(own_name), language: String::new() })
     }
 
-    /// Like [`submit_cancellation`](Self::submit_cancellation), but keeps the seats of used tickets off sale.
+    /// Like `submit_cancellation`, but keeps the seats of used tickets off sale.
     ///
     /// # Errors
     /// If the ledger rejects the command or does not respond.

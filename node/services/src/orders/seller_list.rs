@@ -190,7 +190,7 @@ pub const fn channel_name(channel: Channel) -> &'static str {
     }
 }
 
-/// Returns the values of the `channel` filter: the names of the [`CHANNELS`], then [`IMPORT_CHANNEL`].
+/// Returns the values of the `channel` filter: the names of the `CHANNELS`, then [`IMPORT_CHANNEL`].
 #[must_use]
 pub fn channel_names() -> Vec<&'static str> {
     CHANNELS.into_iter().map(channel_name).chain([IMPORT_CHANNEL]).collect()

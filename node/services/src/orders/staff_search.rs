@@ -101,7 +101,7 @@ impl SalesService {
         groups.into_iter().flatten().filter(is_selected).collect()
     }
 
-    /// Returns the first page of [`search_orders_from`](Self::search_orders_from).
+    /// Returns the first page of `search_orders_from`.
     #[compile_once]
     pub async fn search_orders(&self, text: &str, seller: Option<AccountId>) -> OrderMatches {
         let page = self.search_orders_from(text, seller, None).await;

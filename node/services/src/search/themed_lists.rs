@@ -1,6 +1,6 @@
 //! Themed lists ("shelves") of events near a location: tonight, this weekend, just announced, last seats.
 //!
-//! Apart from one pass over the venues, the work is bounded by [`VENUES_MAX`] × [`MAX_PERFORMANCES_PER_VENUE`],
+//! Apart from one pass over the venues, the work is bounded by [`VENUES_MAX`] × `MAX_PERFORMANCES_PER_VENUE`,
 //! plus one performance for each event that is still to play at these venues.
 
 use std::collections::BTreeSet;

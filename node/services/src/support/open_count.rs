@@ -32,7 +32,7 @@ impl Default for OpenCountCache {
 }
 
 impl OpenCountCache {
-    /// Returns the number of open conversations that the caller may handle, up to [`MAX_COUNT`]. It is 0
+    /// Returns the number of open conversations that the caller may handle, up to `MAX_COUNT`. It is 0
     /// for a caller who is not an agent.
     ///
     /// # Errors

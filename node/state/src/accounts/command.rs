@@ -62,7 +62,7 @@ pub enum Command {
     #[stored(since = 0)]
     OpenSession(OpenSession),
     /// Exchanges a refresh token for a new one. A token that was never issued, or was used more than
-    /// [`REFRESH_GRACE_MS`] ago, ends the session, because it indicates a stolen copy.
+    /// `REFRESH_GRACE_MS` ago, ends the session, because it indicates a stolen copy.
     #[stored(since = 0)]
     RefreshSession(RefreshSession),
     /// Ends a session. Idempotent.
@@ -96,9 +96,9 @@ pub enum Command {
     FinishDeletion {
         /// The deleted account.
         account: AccountId,
-        /// The anonymized orders, at most [`DELETION_BATCH_MAX`].
+        /// The anonymized orders, at most `DELETION_BATCH_MAX`.
         orders: Vec<OrderId>,
-        /// The events whose reviews were removed, at most [`DELETION_BATCH_MAX`].
+        /// The events whose reviews were removed, at most `DELETION_BATCH_MAX`.
         #[serde(default)]
         reviews: Vec<EventId>,
     },

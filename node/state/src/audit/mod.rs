@@ -1,7 +1,7 @@
 //! The audit log: an append-only record of privileged actions.
 //!
 //! Each organization has a log in its account shard. [`PLATFORM_LOG`] holds the actions of operators and support
-//! staff. No command changes or deletes an entry; it expires after [`RETENTION_MS`].
+//! staff. No command changes or deletes an entry; it expires after `RETENTION_MS`.
 //!
 //! **Architecture invariant**: entries contain ids, but no secrets, names or e-mail addresses, so erasure need not
 //! visit them.

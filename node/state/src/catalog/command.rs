@@ -50,7 +50,7 @@ pub enum Command {
         #[serde(rename = "extension")]
         supplement: Box<RecordSupplement>,
     },
-    /// Applies the next batch of a [`VenueUpdate`](super::VenueUpdate). The outcome is `Updated` while work remains,
+    /// Applies the next batch of a `VenueUpdate`. The outcome is `Updated` while work remains,
     /// and `Deleted` once the venue has no unfinished update.
     #[stored(since = 17, fields = 1, prefixed)]
     ContinueVenueUpdate {
@@ -585,7 +585,7 @@ pub enum Change {
 
 impl Change {
     /// Returns the id and version of the stored record if it can have a
-    /// [`RecordSupplement`](super::terms::RecordSupplement).
+    /// [`RecordSupplement`].
     #[must_use]
     pub fn extensible_record(&self) -> Option<(u128, u64)> {
         if let Self::Event(event) = self {

@@ -592,7 +592,7 @@ impl<'t> Snapshot<'t> {
         Ok(None)
     }
 
-    /// Returns this group's venues that have an unfinished [`VenueUpdate`](super::VenueUpdate).
+    /// Returns this group's venues that have an unfinished `VenueUpdate`.
     ///
     /// # Errors
     /// Fails on a storage error.

@@ -5,7 +5,7 @@
 //! identify their subject only by a hash.
 //!
 //! [`Command::Count`](super::Command::Count) carries its limits, because settings must not affect how a command
-//! is applied. All of its counters are in [`QUOTA_SHARD`], so one commit checks them together. The per-recipient
+//! is applied. All of its counters are in `QUOTA_SHARD`, so one commit checks them together. The per-recipient
 //! e-mail counters are in the recipient's shard instead. Counters do not make a shard occupied: if an empty shard
 //! is assigned to a new group, they start from zero. So do the per-recipient counters of a shard that moves.
 //! The tables exist from feature level 9.

@@ -58,7 +58,7 @@ pub enum Command {
     Post {
         /// The shard that stores the e-mails' conversations.
         shard: u32,
-        /// At most [`EMAIL_BATCH_MAX`] e-mails, each identified by conversation and message number.
+        /// At most `EMAIL_BATCH_MAX` e-mails, each identified by conversation and message number.
         #[serde(rename = "letters")]
         emails: Vec<(ConversationId, u16)>,
     },

@@ -56,7 +56,7 @@ struct CustomerBooking {
 /// Returns the data of a record's customer as a JSON file.
 ///
 /// # Errors
-/// See [`actions::export_customer`](marquee_services::customers::actions::export_customer).
+/// See [`actions::export_customer`].
 #[compile_once]
 pub async fn export_response(
     app: &App,

@@ -9,7 +9,7 @@
 //! | Module | Contents |
 //! |---|---|
 //! | `plan` | Faults, partitions and the seed's variant: moves, a promotion or seizures |
-//! | [`routing`] | Routing of requests to an office's leader |
+//! | `routing` | Routing of requests to an office's leader |
 //! | `staff` | Clerks, gates and managers |
 //! | `after_sales` | An optional workload of refunds, disputes and debts, with its own audit |
 //! | `allotment_crashes` | Crashes targeted at each step of an allotment |

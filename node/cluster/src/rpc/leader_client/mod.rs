@@ -61,7 +61,7 @@ pub trait LocalHandler: Send + Sync {
         Box::pin(std::future::ready(None))
     }
 
-    /// Receives the [traces](Envelope::traces) that came with a request, before the request runs.
+    /// Receives the traces that came with a request, before the request runs.
     fn record_traces(&self, _group: GroupId, _traces: &[(OrderId, String)]) {}
 }
 

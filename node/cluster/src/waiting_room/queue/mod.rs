@@ -6,7 +6,7 @@
 //! 1. Any node signs a [`Token`] that fixes the visitor's place ([`QueueKey::join`]). No node stores the token.
 //! 2. Each node keeps a fixed-size [`Sample`] of the visitors who poll it, and sends it to the venue's leader every
 //!    [`REPORT_INTERVAL_MS`]. The leader merges the samples, so its traffic does not grow with the queue.
-//! 3. The leader's [`Controller`] raises one threshold, and the leader publishes it in a [`RoomStatus`].
+//! 3. The leader's `Controller` raises one threshold, and the leader publishes it in a [`RoomStatus`].
 //! 4. Any node exchanges a token whose place is below the threshold for a pass ([`QueueKey::answer`]).
 //!
 //! A node needs only the [`QueueKey`] and the status to serve visitors. [`crate::waiting_room`] connects this module

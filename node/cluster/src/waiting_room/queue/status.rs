@@ -81,7 +81,7 @@ pub struct RoomStatus {
     pub places: Vec<u64>,
     /// The waiting visitors of a short queue, so that every node gives an owner the same place. Empty for a long one.
     pub known: Sample,
-    /// The current limit on admissions per minute. The leader sets it from its [`Controller`](super::Controller).
+    /// The current limit on admissions per minute. The leader sets it from its `Controller`.
     pub per_minute: u32,
 }
 

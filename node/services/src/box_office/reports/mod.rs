@@ -124,7 +124,7 @@ pub struct ResellerBalance {
 
 impl OfficeReport {
     /// Reads the report for `period`, in Unix milliseconds. `sellers` lists all of the venue's performances. Returns
-    /// `None` if the period has more than [`RECORDS_MAX`] receipts and orders.
+    /// `None` if the period has more than `RECORDS_MAX` receipts and orders.
     ///
     /// # Errors
     /// If reading the ledger fails.

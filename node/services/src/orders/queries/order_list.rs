@@ -81,7 +81,7 @@ pub struct OrderListPage {
     /// Newest first. A search by name puts the closest matches first, and then the newest of each name.
     pub orders: Vec<Order>,
     /// Set if more orders may follow. A page is short, or even empty, if a group has rejected
-    /// [`MAX_SCANNED_ORDERS`](crate::orders::search::order_search::MAX_SCANNED_ORDERS) candidates for it.
+    /// `MAX_SCANNED_ORDERS` candidates for it.
     pub next: Option<OrderListCursor>,
     /// The sales that the page does not cover.
     pub gaps: Gaps,

@@ -111,11 +111,11 @@ pub enum TermsRefusal {
     #[error("another price list has this name")]
     #[stored(since = 17)]
     NameTaken,
-    /// See [`PRICE_LISTS_MAX`].
+    /// See `PRICE_LISTS_MAX`.
     #[error("an organization can have at most {} price lists", PRICE_LISTS_MAX)]
     #[stored(since = 17)]
     TooManyLists,
-    /// See [`ORGANIZATION_TERMS_BYTES_MAX`].
+    /// See `ORGANIZATION_TERMS_BYTES_MAX`.
     #[error(
         "an organization's terms and price lists can have at most {} bytes",
         ORGANIZATION_TERMS_BYTES_MAX

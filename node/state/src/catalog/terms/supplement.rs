@@ -101,7 +101,7 @@ impl RecordSupplement {
         self.after_stated_update(performance, hall, offer, &stated)
     }
 
-    /// Like [`after_update`](Self::after_update). `stated` has the limits and the donation's note for the rules that
+    /// Like `after_update`. `stated` has the limits and the donation's note for the rules that
     /// the offer replaces.
     #[must_use]
     pub fn after_stated_update(

@@ -69,7 +69,7 @@ impl Person {
         people
     }
 
-    /// Like [`all_of`](Self::all_of), followed by the order's attendees.
+    /// Like `all_of`, followed by the order's attendees.
     #[must_use]
     pub fn with_attendees(order: &Order, attendees: &Attendees) -> Vec<Self> {
         let mut people = Self::all_of(order);
