@@ -433,7 +433,6 @@ impl<'t> Reader<'t> {
                 | OutboxTask::Notify { .. }
                 | OutboxTask::Announce { .. }
                 | OutboxTask::AnnounceVenueChange { .. }
-                | OutboxTask::NotifyReservations { .. }
                 | OutboxTask::ForgetRecipient { .. }
                 | OutboxTask::Report { .. } => None,
             });

@@ -3,8 +3,7 @@
 use http::{HeaderMap, header};
 use unic_langid::LanguageIdentifier;
 
-use crate::locale::find_closest;
-use crate::registry::BUILT_IN;
+use crate::locale::primary_subtag;
 
 /// A language that has every text. Buyers can also read other [`Locale`](crate::Locale)s.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -54,8 +53,7 @@ impl Language {
 
     /// Returns the `chosen` language, else the first supported one in `Accept-Language`, else English.
     pub fn negotiate(headers: &HeaderMap, chosen: Option<&str>) -> Self {
-        let complete = &BUILT_IN.locales[..Self::ALL.len()];
-        let ours = |tag: &str| Self::by_tag(find_closest(complete, tag)?.tag);
+        let ours = |tag: &str| Self::by_tag(primary_subtag(tag));
         let accepted = || accepted_tags(headers).iter().find_map(|tag| ours(tag));
         chosen.and_then(ours).or_else(accepted).unwrap_or(Self::English)
     }

@@ -6,7 +6,6 @@ mod any_text;
 mod catalog;
 mod conditions;
 mod everyday_queries;
-mod own_catalogs;
 mod persistence;
 mod places;
 mod queries;

@@ -1,6 +1,5 @@
 /** What is not saved yet is kept in the browser, so that a closed page or a lost line costs nothing. */
 
-import { withStoredKeys } from "./stored-keys.js";
 import { language, t } from "./tool-words.js";
 import { toDrawing } from "./writing.js";
 
@@ -53,8 +52,7 @@ export class Draft {
     clearTimeout(this.pending);
     this.pending = 0;
     const { draftKey, saving, name, editor } = this.page;
-    const drawing = withStoredKeys(toDrawing(editor.doc).drawing, saving.keys);
-    const draft = { version: saving.version, name: name.value, drawing, at: Date.now() };
+    const draft = { version: saving.version, name: name.value, drawing: toDrawing(editor.doc).drawing, at: Date.now() };
     try {
       localStorage.setItem(draftKey, JSON.stringify(draft));
     } catch {

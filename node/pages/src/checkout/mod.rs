@@ -15,5 +15,4 @@ mod lines;
 mod page;
 mod quantities;
 mod repeats;
-mod retry;
 mod savings;

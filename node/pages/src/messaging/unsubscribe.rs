@@ -14,9 +14,8 @@ use marquee_services::messaging::email_preferences::{self, SELLER_TOPICS, Unsubs
 use marquee_services::problem::{Problem, kinds};
 use marquee_state::messages::{OptOutScope, OptOuts};
 
-use crate::back_office::forms::form::FormValues;
 use crate::messaging::notifications::{
-    TopicCheckbox, read_opt_outs, topic_checkboxes as listed, topic_label, topic_values,
+    EmailPreferencesForm, TopicCheckbox, topic_checkboxes as listed, topic_label,
 };
 use crate::site::page_context::{NavItem, PageContext, PageLayout};
 
@@ -32,7 +31,6 @@ struct UnsubscribePage {
     is_for_seller: bool,
     saved: bool,
     choices: Vec<TopicCheckbox>,
-    original: String,
 }
 
 /// Asks the visitor to confirm unsubscribing from the e-mail's topic.
@@ -54,12 +52,13 @@ pub(crate) async fn submit_unsubscribe(
 ) -> Result<Response, Problem> {
     let link = parse_unsubscribe_token(&page_context, &token)?;
     let replica = &page_context.app.replica;
-    let form = FormValues::from_pairs(form_urlencoded::parse(&body));
-    let unwanted = if form.contains("choices") {
-        let chosen =
-            read_opt_outs(form, email_preferences::fetch_opt_outs(replica, link.at, link.account).await?);
-        email_preferences::set_opt_outs(replica, link.at, OptOutScope::Reader, chosen).await?;
-        chosen
+    let chooses = form_urlencoded::parse(&body).any(|(name, _value)| name == "choices");
+    let unwanted = if chooses {
+        let form: EmailPreferencesForm = serde_urlencoded::from_bytes(&body)
+            .map_err(|error| Problem::new(kinds::INVALID_BODY).detail(error.to_string()))?;
+        email_preferences::set_opt_outs(replica, link.at, OptOutScope::Reader, form.opted_out_topics())
+            .await?;
+        form.opted_out_topics()
     } else {
         email_preferences::unsubscribe(replica, link.at, link.topic).await?;
         email_preferences::fetch_opt_outs(replica, link.at, link.account).await?
@@ -100,6 +99,5 @@ fn render_page(
         is_wanted: !unwanted.has(link.topic),
         saved,
         choices,
-        original: topic_values(unwanted).original(),
     })
 }

@@ -1,5 +1,7 @@
 //! `/bookings/{order}/attendees`: the buyer changes the names on the tickets.
 
+use std::collections::BTreeMap;
+
 use askama::Template;
 use axum::response::Response;
 use marquee_http::extract::Id;
@@ -15,9 +17,6 @@ use marquee_texts::Texts;
 use marquee_views::catalog::display_text::format_line_item;
 use marquee_views::orders::purchase_details::PurchaseDetails;
 
-use crate::back_office::forms::form::{Field, FormValues};
-use crate::back_office::forms::form_state::FormState;
-use crate::back_office::localizer::Localizer;
 use crate::site::error_pages::ProblemView;
 use crate::site::page_context::{PageContext, PageLayout, PostedForm, random_token, redirect_to};
 
@@ -49,7 +48,6 @@ struct AttendeesPage {
     attendees: Vec<NameGroup>,
     problem: Option<ProblemView>,
     request: String,
-    original: String,
 }
 
 /// Shows the names that the buyer can still change.
@@ -58,27 +56,19 @@ pub(crate) async fn show_names_form(
     Id(id): Id<OrderId>,
 ) -> Result<Response, Problem> {
     let (order, _role) = access::authorize_order(&page_context.context(), id, ActingAs::Buyer, &[])?;
-    page_context.render(&build_page(&page_context, &order, &FormValues::default(), None)?)
+    page_context.render(&build_page(&page_context, &order, &BTreeMap::new(), None)?)
 }
 
 /// Saves the names, and redirects to the booking.
 pub(crate) async fn submit_names(
     page_context: PageContext,
     Id(id): Id<OrderId>,
-    posted: PostedForm<FormValues>,
+    posted: PostedForm<BTreeMap<String, String>>,
 ) -> Result<Response, Problem> {
     let context = page_context.context();
     let (order, _role) = access::authorize_order(&context, id, ActingAs::Buyer, &[])?;
-    let form = FormState::from_submission(&posted).merged_with(&stored_names(&page_context, &order, false)?);
-    let names = ticket_names(form.fields.iter());
-    let checked = form.check_conflicts(&Localizer::new(&page_context), || {
-        let fields = (0..=u8::MAX).take(order.tickets.len()).map(|index| {
-            let label = page_context.texts().with("attendees-ticket", "number", usize::from(index) + 1);
-            Field::text(&order.id.ticket(index).to_string(), label)
-        });
-        fields.collect()
-    });
-    let result = match checked.and_then(|()| check_none_removed(&page_context, &order, &names)) {
+    let names = ticket_names(posted.form.iter().map(|(field, name)| (field.as_str(), name.as_str())));
+    let result = match check_none_removed(&page_context, &order, &names) {
         Ok(()) => {
             attendee_use_cases::name_tickets(&context, posted.idempotency_key(), id, ActingAs::Buyer, names)
                 .await
@@ -88,19 +78,8 @@ pub(crate) async fn submit_names(
     match result {
         Ok(()) => Ok(redirect_to(&format!("/bookings/{id}#{id}"))),
         Err(problem) => page_context
-            .reject(problem, |problem| build_page(&page_context, &order, &form.fields, Some(&problem))),
+            .reject(problem, |problem| build_page(&page_context, &order, &posted.form, Some(&problem))),
     }
-}
-
-/// Returns the names that the buyer, or else staff, can change. Each field is named after its ticket.
-pub(crate) fn stored_names(
-    page_context: &PageContext,
-    order: &Order,
-    is_staff: bool,
-) -> Result<FormValues, Problem> {
-    let tickets = attendee_use_cases::nameable_tickets(&page_context.app, order, is_staff)?;
-    let names = tickets.into_iter().map(|ticket| (order.id.ticket(ticket.index).to_string(), ticket.name));
-    Ok(FormValues::from_pairs(names))
 }
 
 /// Returns the values of the form fields that are named after a ticket.
@@ -161,7 +140,7 @@ pub(crate) fn is_blank(name: &str) -> bool {
 fn build_page(
     page_context: &PageContext,
     order: &Order,
-    typed: &FormValues,
+    typed: &BTreeMap<String, String>,
     problem: Option<&Problem>,
 ) -> Result<AttendeesPage, Problem> {
     let texts = page_context.texts();
@@ -179,7 +158,7 @@ fn build_page(
         fields.push(NameField {
             label: ticket_label(page_context, &item.performance, index, &order.tickets[index].place)?,
             is_required: !ticket.name.is_empty(),
-            value: if typed.contains(&name) { typed.get(&name) } else { ticket.name },
+            value: typed.get(&name).cloned().unwrap_or(ticket.name),
             fault: fault.map(|notice| notice.translate(texts).words).unwrap_or_default(),
             name,
         });
@@ -198,6 +177,5 @@ fn build_page(
         attendees: group.into_iter().collect(),
         problem: notice,
         request: random_token(),
-        original: stored_names(page_context, order, false)?.original(),
     })
 }

@@ -8,6 +8,7 @@ use super::snapshot::Door;
 use super::summary::version_of;
 use super::tickets::{DoorOrder, TicketHolder};
 use crate::Problem;
+use crate::box_office::staff_orders::shown_number;
 
 /// Consecutive orders of a performance.
 pub struct NameBatch {
@@ -68,7 +69,7 @@ impl NameBatch {
                 .valid_tickets()
                 .filter_map(|(index, _ticket)| entry.holder(u8::try_from(index).ok()?));
             ListedGuest {
-                number: entry.numbered.into(),
+                number: shown_number(&entry.order),
                 name: entry.order.buyer.name.clone(),
                 tickets: tickets.collect(),
             }

@@ -78,7 +78,6 @@ impl NotificationTask {
             | OutboxTask::IndexOrder { .. }
             | OutboxTask::Announce { .. }
             | OutboxTask::AnnounceVenueChange { .. }
-            | OutboxTask::NotifyReservations { .. }
             | OutboxTask::ForgetRecipient { .. }
             | OutboxTask::CancelOrders { .. } => return None,
         };
@@ -414,7 +413,7 @@ impl Outbox {
         replica.submit_messages(MessageCommand::forget_recipient(to, Some(order))).await.map(drop)
     }
 
-    pub(crate) async fn finish_tasks(&self, tasks: Vec<u64>) {
+    async fn finish_tasks(&self, tasks: Vec<u64>) {
         if tasks.is_empty() {
             return;
         }

@@ -14,6 +14,5 @@ pub mod queries;
 pub mod remote_records;
 pub mod search;
 pub mod seller_list;
-pub(crate) mod shown_number;
 pub mod staff_search;
 pub mod view;

@@ -174,7 +174,6 @@ impl LedgerEntry<'_> {
                 | OutboxTask::Notify { .. }
                 | OutboxTask::Announce { .. }
                 | OutboxTask::AnnounceVenueChange { .. }
-                | OutboxTask::NotifyReservations { .. }
                 | OutboxTask::ForgetRecipient { .. }
                 | OutboxTask::Report { .. } => {}
             }

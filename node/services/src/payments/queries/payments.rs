@@ -135,7 +135,6 @@ impl ReadQuery for PendingPaymentsQuery {
                     | OutboxTask::Notify { .. }
                     | OutboxTask::Announce { .. }
                     | OutboxTask::AnnounceVenueChange { .. }
-                    | OutboxTask::NotifyReservations { .. }
                     | OutboxTask::ForgetRecipient { .. }
                     | OutboxTask::Report { .. } => continue,
                 };
