@@ -6,6 +6,7 @@ import os
 import re
 import subprocess
 import sys
+import tempfile
 from collections.abc import Iterable
 from pathlib import Path
 from typing import NamedTuple
@@ -59,9 +60,14 @@ def use_own_build_directory() -> None:
     shared = ROOT / os.environ.get("CARGO_TARGET_DIR", "target")
     own = shared / "one"
     if (shared / "debug").is_dir() and not own.exists():
-        # The copy saves compiling the dependencies again.
-        own.mkdir()
-        subprocess.run(["cp", "--archive", "--reflink=auto", shared / "debug", own], check=True)
+        # The copy saves compiling the dependencies again. An interrupted one must not pass for a build.
+        with tempfile.TemporaryDirectory(dir=shared) as partial:
+            copy = Path(partial, "one", "debug")
+            copy.mkdir(parents=True)
+            folders = [folder for name in (".fingerprint", "build", "deps") if (folder := shared / "debug" / name).is_dir()]
+            for folder in folders:
+                subprocess.run(["cp", "--archive", "--reflink=auto", folder, copy], check=True)
+            copy.parent.rename(own)
     os.environ |= {"CARGO_TARGET_DIR": str(own), "CARGO_INCREMENTAL": "1"}
 
 
