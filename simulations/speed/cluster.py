@@ -92,12 +92,18 @@ class Cluster:
         return organizer.send_json(method, f"{performance.api_path}/waiting-room", fields).json()
 
     def venue_leader(self) -> Server:
-        """Returns the leader of the cluster's only venue."""
-        status = self.status(self.nodes[0])
-        [venue] = status["venues"]
-        [leader] = [group["home"] for group in status["groups"] if group["id"] == venue["group"]]
-        [quic] = [node["quic"] for node in status["nodes"] if node["id"] == leader]
-        return next(node for node in self.nodes if quic == f"127.0.0.1:{node.port}")
+        """Returns the leader of the cluster's only venue. Waits if an election is in progress."""
+        addresses: list[str] = []
+
+        def has_leader() -> bool:
+            status = self.status(self.nodes[0])
+            [venue] = status["venues"]
+            [leader] = [group["home"] for group in status["groups"] if group["id"] == venue["group"]]
+            addresses.extend(node["quic"] for node in status["nodes"] if node["id"] == leader)
+            return bool(addresses)
+
+        wait_for("the venue's leader", has_leader)
+        return next(node for node in self.nodes if f"127.0.0.1:{node.port}" in addresses)
 
     def start_edge(self, credential: Path) -> Server:
         port, monitor_port = free_ports(2)
