@@ -60,7 +60,7 @@ def use_own_build_directory() -> None:
     shared = ROOT / os.environ.get("CARGO_TARGET_DIR", "target")
     own = shared / "one"
     if (shared / "debug").is_dir() and not own.exists():
-        # The copy saves compiling the dependencies again. An interrupted one must not pass for a build.
+        # The copy saves compiling the dependencies again. The rename keeps an interrupted copy from being used.
         with tempfile.TemporaryDirectory(dir=shared) as partial:
             copy = Path(partial, "one", "debug")
             copy.mkdir(parents=True)

@@ -26,7 +26,7 @@ use super::measure::{Measurement, measure};
 use super::{COMMAND_BYTES, Workload};
 use crate::pipeline::{Pipeline, STADIUM_SEATS, Stadium, propose};
 
-/// First argument that makes the program run as a member. Its `MemberConfig` follow as JSON.
+/// First argument that makes the program run as a member. Its `MemberConfig` follows as JSON.
 pub const SUBCOMMAND: &str = "__member";
 
 /// Default number of stadiums on sale: enough seats for every hold of a full-size run.

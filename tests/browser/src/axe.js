@@ -12,7 +12,7 @@ const TAGS = ["wcag2a", "wcag2aa", "wcag21a", "wcag21aa", "wcag22aa", "best-prac
 export async function violations(page) {
   await page.waitForLoadState();
   await page.evaluate(SCRIPT);
-  // Describing and transferring the elements that pass would take longer than the checks.
+  // By default, axe also describes every element that passes.
   const options = { runOnly: { type: "tag", values: TAGS }, resultTypes: ["violations"] };
   const found = await page.evaluate(async (options) => (await globalThis.axe.run(options)).violations, options);
   return found.flatMap(({ id, nodes }) => nodes.map((node) => `${id}: ${node.target.join(" ")} – ${node.failureSummary?.split("\n")[1]?.trim() ?? ""}`));

@@ -7,7 +7,7 @@
 //!
 //! **Invariants**, which the [audit](crate::audit) checks: each number sequence is consecutive, and an order's
 //! documents sum to its [charges](crate::money::OrderAccount) at each tax rate, or below feature level 15 to its
-//! billable amount.
+//! `Order::billable_amount`.
 
 pub(crate) mod amounts;
 mod invoices;

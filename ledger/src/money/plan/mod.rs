@@ -189,7 +189,7 @@ pub(crate) enum Effect {
 }
 
 /// Plans a change to `order`. For a cancellation by the buyer, the order needs its
-/// current deadlines.
+/// current deadlines; see `Order::with_current_deadlines`.
 ///
 /// # Errors
 /// If the change names something that the purchase lacks, or an impossible amount.
