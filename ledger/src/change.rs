@@ -398,6 +398,13 @@ pub enum OutboxTask {
         /// ticket holder can offer a ticket to any e-mail address and then erase the offer.
         was_buyer: bool,
     },
+    /// Notifies the recipients of a canceled performance's payment links. Completed by
+    /// [`FinishTasks`](crate::Command::FinishTasks).
+    #[stored(since = 23, fields = 1)]
+    NotifyReservations {
+        /// The canceled performance.
+        performance: PerformanceId,
+    },
 }
 
 impl OutboxTask {
@@ -411,6 +418,7 @@ impl OutboxTask {
             | Self::ForgetRecipient { order, .. }
             | Self::Notify { order, .. } => order.partition(),
             Self::CancelOrders { performance }
+            | Self::NotifyReservations { performance }
             | Self::Announce { performance, .. }
             | Self::AnnounceVenueChange { performance, .. } => performance.partition(),
             Self::Report { report, .. } => report.partition(),

@@ -238,6 +238,14 @@ pub const FREE_CANCELLATIONS: Level = Level(22);
 /// charges and refunds whose order did not arrive.
 pub const ASSIGNED_VENUES: Level = Level(22);
 
+/// From this feature level on, an exchange for standing tickets keeps the order of the old ones, and a transaction records
+/// the [method that returns](crate::money::Transaction::shared_return) money from another order's payment.
+pub const TRACEABLE_EXCHANGES: Level = Level(23);
+
+/// From this feature level on, a reversed donation records the part that was
+/// [refunded separately](crate::money::Line::refunded_separately).
+pub const SEPARATE_DONATION_REFUNDS: Level = Level(23);
+
 /// From this feature level on, a command reads only a few of the customers who
 /// [share](crate::customers::MAX_SHARING) an e-mail address or a name.
 pub const BOUNDED_SHARING: Level = Level(23);
@@ -245,6 +253,9 @@ pub const BOUNDED_SHARING: Level = Level(23);
 /// From this feature level on, the person who pays another's renewal keeps their contact details, and the subscriber
 /// gets copies of the notices.
 pub const RENEWAL_PAYERS: Level = Level(23);
+
+/// From this feature level on, canceling a performance notifies the recipients of its payment links.
+pub const RESERVATION_NOTICES: Level = Level(23);
 
 /// From this feature level on, a change of buyer states its [kind](crate::orders::buyer_change::BuyerChangeKind).
 pub const HANDOVERS: Level = Level(23);

@@ -4,16 +4,29 @@ use crate::audience::AGE_MAX;
 use crate::fold::fold;
 
 /// Folded words that can precede a rating without changing it.
-const LABELS: &[&str] = &["rated", "rating", "mpaa", "mpa", "bbfc", "fsk", "tv", "cert", "clasificacion"];
+const LABELS: &[&str] = &[
+    "rated",
+    "rating",
+    "mpaa",
+    "mpa",
+    "bbfc",
+    "fsk",
+    "tv",
+    "cert",
+    "clasificacion",
+    "classificacao",
+    "indicativa",
+];
 /// Folded beginnings of a rating that admits everybody. Later numbers are details: "All ages (21+ to drink)".
 const ALL_AGES: &str = "all ages|all age|for all ages|suitable for all|everyone|general audiences|universal|family|kids|\
     children|ohne altersbeschrankung|ohne altersbegrenzung|ohne altersangabe|keine altersbeschrankung|\
     freigegeben ohne|alle altersgruppen|fur alle|jugendfrei|todos los publicos|todo publico|todas las edades|\
-    para todos|para todo|para todas|apta para todos|apto para todos|apta para todo|apto para todo|tous publics";
+    para todos|para todo|para todas|apta para todos|apto para todos|apta para todo|apto para todo|tous publics|\
+    tous public|tout public|pour tous|livre|l livre|todas as idades|todos os publicos";
 /// Folded phrases that exclude minors without naming an age.
 const ADULTS_ONLY: &str = "adult|adults|mature|explicit|no minors|no kids|no children|not for children|\
     not for kids|not suitable|unsuitable|keine jugendfreigabe|nicht jugendfrei|erwachsene|volljahrige|adultos|\
-    mayores de edad";
+    mayores de edad|adultes|interdit aux mineurs|maiores de idade|proibido para menores";
 
 /// An age rating in a form that is comparable across countries.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -78,7 +91,7 @@ fn highest_minimum_age(words: &[&str], is_list: bool) -> Option<u8> {
         let is_months = words[at..]
             .iter()
             .take(3)
-            .any(|unit| ["month", "monat", "mes"].iter().any(|start| unit.starts_with(start)));
+            .any(|unit| ["month", "monat", "mes", "mois"].iter().any(|start| unit.starts_with(start)));
         let age = number(word).filter(|_age| !ends_range)?;
         Some(if is_months { age / 12 } else { age }).filter(|age| *age <= AGE_MAX)
     });
@@ -96,6 +109,9 @@ mod tests {
             (Some(AgeRating::ParentalGuidance), "PG|pg|Rated PG for mild peril|TV-PG"),
             (Some(AgeRating::From(0)), "G|U|TP|A|0+|FSK 0|FSK0|ab 0|o. A.|All ages|All-Ages (21+ to drink)"),
             (Some(AgeRating::From(0)), "Apta para todos los públicos|Ohne Altersbeschränkung|6-18 months"),
+            (Some(AgeRating::From(0)), "Livre|L|L - Livre|Classificação indicativa: livre|Todas as idades"),
+            (Some(AgeRating::From(0)), "Tous publics|Tout public|dès 6 mois"),
+            (Some(AgeRating::From(18)), "Réservé aux adultes|Interdit aux mineurs|Proibido para menores"),
             (Some(AgeRating::From(3)), "Ages 3-8|3 to 14|3+|ab 3 Jahren|Children 3+|de 3 a 6 años"),
             (
                 Some(AgeRating::From(12)),

@@ -62,7 +62,10 @@ impl BareCity {
             let Some(city) = places.reader.resolve_city(&name, places.snapshot) else { continue };
             let has_venues = city.place.source == LocalitySource::Venues;
             let is_filler = is_general_word(&name) && !is_function_word(&name) && chunks.len() > 1;
-            if (has_venues || !is_filler)
+            // "Coro" is a choir before it is a city in Venezuela.
+            let is_known_word = synonyms::is_listed(&name)
+                || matches!(&chunks[range.clone()], [chunk] if chunk.gloss.is_some());
+            if (has_venues || !(is_filler || is_known_word))
                 && places.is_city_without_preposition(&name, &city.place, is_first && is_last)
                 && !continues_a_name(places.snapshot, chunks, &range)?
             {

@@ -26,7 +26,7 @@ pub(crate) fn regroup(
         let mut phrases = (1..=PHRASE_WORDS_MAX).rev().filter_map(|length| chunks.get(..length));
         if let Some((phrase, words)) = phrases.find_map(|phrase| Some((phrase, joined_words(phrase)?))) {
             let raw = phrase.iter().map(|chunk| chunk.raw.as_str()).collect::<Vec<_>>().join(" ");
-            regrouped.push(QueryChunk { raw, words, phrase: None });
+            regrouped.push(QueryChunk { raw, words, phrase: None, gloss: None });
             chunks = &chunks[phrase.len()..];
             continue;
         }
@@ -35,6 +35,7 @@ pub(crate) fn regroup(
                 raw: part.to_owned(),
                 words: vec![part.to_owned()],
                 phrase: None,
+                gloss: None,
             })),
             None => regrouped.push(first.clone()),
         }
@@ -78,7 +79,7 @@ fn split<'a>(chunk: &'a QueryChunk, is_indexed: &dyn Fn(&str) -> bool) -> Option
     };
     let whole = chunk.words.concat();
     let is_known = is_general_word(&whole) || synonyms::is_listed(&whole) || is_indexed(&whole);
-    (chunk.phrase.is_none() && !is_known).then_some(parts)
+    (chunk.phrase.is_none() && chunk.gloss.is_none() && !is_known).then_some(parts)
 }
 
 /// Returns whether a folded word names a kind of event, or is a filler such as "Karten".

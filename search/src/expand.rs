@@ -8,6 +8,8 @@ use tantivy::{TantivyError, Term};
 
 use crate::analysis::{SUFFIX_CHARS_MIN, is_stop_word, stem};
 use crate::index::Snapshot;
+use crate::names::is_genre;
+use crate::synonyms;
 
 /// Maximum number of expansions per word.
 const EXPANSIONS_MAX: usize = 16;
@@ -17,6 +19,11 @@ const PREFIX_TERMS_MAX: usize = 4_000;
 
 /// Minimum prefix length. Shorter prefixes match too many words.
 const PREFIX_CHARS_MIN: usize = 2;
+
+/// A word in at most this many names leaves room for its completions on the first page.
+const RARE_WORD_NAMES_MAX: u64 = 20;
+/// Minimum length of a word for [`rare_word_completions`].
+const RARE_WORD_CHARS_MIN: usize = 4;
 
 /// Minimum length of a word for [`distant_terms`].
 const DISTANT_CHARS_MIN: usize = 7;
@@ -71,6 +78,26 @@ pub(crate) fn compound_terms(
         }
     }
     Ok(terms)
+}
+
+/// Returns the longer words in names that begin with a known but rare word, so that "star" also finds "Stargazers". A
+/// genre or a kind is complete: "opera" does not find "Operation".
+pub(crate) fn rare_word_completions(
+    snapshot: &Snapshot,
+    word: &str,
+) -> Result<Vec<(Field, String)>, TantivyError> {
+    let field = snapshot.fields.words;
+    if word.chars().count() < RARE_WORD_CHARS_MIN
+        || snapshot.searcher.doc_freq(&Term::from_field_text(field, word))? > RARE_WORD_NAMES_MAX
+    {
+        return Ok(Vec::new());
+    }
+    let mut completions = prefix_completions(snapshot, word)?;
+    completions.retain(|(longer, _documents)| longer != word);
+    if completions.is_empty() || synonyms::is_listed(word) || is_genre(snapshot, word)? {
+        return Ok(Vec::new());
+    }
+    Ok(completions.into_iter().map(|(longer, _documents)| (field, longer)).collect())
 }
 
 /// Returns words from names that are within the allowed typos of `word` or, if `is_unfinished`, begin with

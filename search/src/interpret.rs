@@ -121,7 +121,11 @@ pub(crate) fn interpret_query(
         chunks.clear();
     }
     if extraction != Extraction::Nothing {
-        misspelled_conditions::correct(&mut chunks, &is_indexed);
+        match constraints::detect_language(&chunks, scope.language) {
+            Some(language) => chunks = constraints::add_glosses(&chunks, language),
+            // In French, "montage" is no misspelled "Montag".
+            None => misspelled_conditions::correct(&mut chunks, &is_indexed),
+        }
         chunks =
             compounds::regroup(&chunks, &is_indexed, &|words| is_in_a_name(snapshot, words).unwrap_or(false));
     }
@@ -280,6 +284,7 @@ impl QueryInterpreter<'_> {
             | QueryConstraint::Days(_)
             | QueryConstraint::Time(_)
             | QueryConstraint::Audience(_)
+            | QueryConstraint::Access(_)
             | QueryConstraint::Available
             | QueryConstraint::PriceMax(_)
             | QueryConstraint::Kind(_) => None,
@@ -360,6 +365,10 @@ impl QueryInterpreter<'_> {
             QueryConstraint::Audience(audience) => {
                 let youngest = self.conditions.audience.map_or(*audience, |other| other.youngest(*audience));
                 self.conditions.audience = self.scope.audience.or(Some(youngest));
+                ConstraintEffect::Said
+            }
+            QueryConstraint::Access(feature) => {
+                self.conditions.accessibility = self.conditions.accessibility.with(*feature);
                 ConstraintEffect::Said
             }
             QueryConstraint::Available => {
@@ -469,7 +478,7 @@ impl QueryInterpreter<'_> {
             area: self.area,
             price_max: price_max.map(|money| (money.currency.to_number(), money.minor)),
             language: filters.language.as_deref().map(encode_language),
-            accessibility: filters.accessibility,
+            accessibility: filters.accessibility.with(self.conditions.accessibility),
             origin,
         };
         let order = RankingParams {
@@ -544,7 +553,7 @@ impl QueryInterpreter<'_> {
         if let Some(language) = &filters.language {
             tags.push(any_tag_query(fields, [tag::language(language)]));
         }
-        for bit in tag::accessibility_bits(filters.accessibility) {
+        for bit in tag::accessibility_bits(filters.accessibility.with(self.conditions.accessibility)) {
             tags.push(any_tag_query(fields, [tag::accessibility(bit)]));
         }
         tags

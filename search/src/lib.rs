@@ -9,8 +9,8 @@
 //! A [`Query`](query::Query) has text and filters. These steps produce its [`Results`](query::Results):
 //!
 //! 1. [`text`] splits the input into words and quoted phrases. Any text within the length limit is valid.
-//! 2. `constraints` extracts locations, dates, times of day, audiences and prices, unless they are part of a name
-//!    ("Midnight in Paris").
+//! 2. `constraints` extracts locations, dates, times of day, audiences, accessibility features and prices, unless
+//!    they are part of a name ("Midnight in Paris").
 //! 3. `plan` searches all fields for each word and its synonyms. If nothing matches, it tries spelling
 //!    corrections and prefixes, and finally requires only some of the words.
 //! 4. `collector` checks each match against the exact filters. It multiplies the text score
@@ -68,6 +68,7 @@ mod named_kinds;
 mod names;
 mod namesakes;
 mod plan;
+mod price_order;
 mod query_words;
 mod scope;
 mod search;
@@ -79,4 +80,5 @@ pub mod feed;
 pub mod suggest;
 
 pub use collector::AvailabilityCheck;
+pub use price_order::{PriceLookup, PricedResult};
 pub use tantivy::TantivyError;

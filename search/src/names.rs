@@ -122,7 +122,7 @@ pub(crate) fn drop_times_and_audiences_in_names(
 ) -> Result<NamesInQuery, TantivyError> {
     let all = std::mem::take(spans);
     let is_search_word = |at: &usize| {
-        let word = chunks[*at].words.join(" ");
+        let word = chunks[*at].glossed_text();
         let is_condition = all.iter().any(|span| span.chunks.contains(at) && !span.meaning.is_location());
         !is_condition
             && !is_general_word(&word)

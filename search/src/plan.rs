@@ -15,7 +15,9 @@ use tantivy::{TantivyError, Term};
 use crate::analysis::{is_stop_word, stem};
 use crate::any_of::AnyOf;
 use crate::document::{EntityClass, Kind};
-use crate::expand::{Expansion, compound_terms, distant_terms, document_frequency, expand_word};
+use crate::expand::{
+    Expansion, compound_terms, distant_terms, document_frequency, expand_word, rare_word_completions,
+};
 use crate::general_words::is_function_word;
 use crate::index::Snapshot;
 use crate::places::Country;
@@ -75,7 +77,7 @@ pub(crate) struct Planner<'a> {
     words: &'a QueryWords,
     /// Whether each required word occurs in the index.
     known: BTreeMap<String, bool>,
-    /// The terms in which each required word is part of a compound.
+    /// The terms of which each required word is a part: compounds, and completions of a rare word.
     compounds: BTreeMap<String, Vec<(Field, String)>>,
     /// Cache of each word's completions and spelling corrections.
     expansions: BTreeMap<String, Vec<Expansion>>,
@@ -87,8 +89,13 @@ impl<'a> Planner<'a> {
         let mut compounds = BTreeMap::new();
         for unit in &words.required {
             if let RequiredTerm::Word(word) = unit {
-                let terms = compound_terms(snapshot, word, &words.all)?;
-                known.insert(word.clone(), !terms.is_empty() || is_known_word(snapshot, word)?);
+                let mut terms = compound_terms(snapshot, word, &words.all)?;
+                let is_known = !terms.is_empty() || is_known_word(snapshot, word)?;
+                // An unknown word is completed by `MatchStrictness::Tolerant`.
+                if is_known && words.is_last_open && words.required.len() == 1 {
+                    terms.extend(rare_word_completions(snapshot, word)?);
+                }
+                known.insert(word.clone(), is_known);
                 compounds.insert(word.clone(), terms);
             }
         }
@@ -176,7 +183,11 @@ impl<'a> Planner<'a> {
         let mut corrections: BTreeMap<&str, &str> = BTreeMap::new();
         for (word, known) in &self.known {
             let best = self.expansions.get(word).and_then(|expansions| expansions.first());
-            if let Some(best) = best.filter(|best| !known && best.typos > 0) {
+            // A word in the synonym tables is spelled correctly, and a function word such as "your" is a useless suggestion.
+            let is_misspelled = !known && !synonyms::is_listed(word);
+            if let Some(best) =
+                best.filter(|best| is_misspelled && best.typos > 0 && !is_function_word(&best.word))
+            {
                 corrections.insert(word, &best.word);
             }
         }

@@ -9,7 +9,7 @@ use jiff::civil::Date;
 use jiff::tz::TimeZone;
 
 pub use crate::audience::Audience;
-pub use crate::constraints::{Money, parse_amount};
+pub use crate::constraints::{Money, QueryLanguage, parse_amount};
 use crate::document::{Accessibility, Currency, DocumentKey, Kind, PriceRange, VenueLocation};
 use crate::places::{Country, Locality, LocalitySource, Point, ResolvedPlace, UnknownZip, Zip};
 use crate::text::QueryTooLong;
@@ -99,6 +99,8 @@ pub struct Scope {
     pub time_of_day: Option<TimeOfDay>,
     /// Whether [`Query::near`] is only a guess, which must not answer "near me".
     pub is_near_guessed: bool,
+    /// The language of the text, unless its words show another.
+    pub language: Option<QueryLanguage>,
 }
 
 /// Conditions that every result must meet. Empty or `None` fields are ignored.
@@ -218,6 +220,9 @@ pub struct Conditions {
     pub audience: Option<Audience>,
     /// The start times, from the text or the scope.
     pub time_of_day: Option<TimeOfDay>,
+    /// The accessibility features that the text asks for. The index knows only that some performance has them, so the
+    /// caller also applies them with its availability check.
+    pub accessibility: Accessibility,
     /// Whether the text excludes sold-out performances. The caller applies this with its availability check.
     pub only_available: bool,
     /// Whether the text asks for "near me" although the user's location is unknown. Results are then from anywhere.

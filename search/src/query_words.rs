@@ -92,6 +92,9 @@ impl QueryWords {
                 }
                 (Some(_), _) => words.required.push(RequiredTerm::Phrase(chunk.words.clone())),
                 (None, _) => match &chunk.words[..] {
+                    [..] if chunk.gloss.is_some_and(|gloss| kind.is_some() || is_general_word(gloss)) => {
+                        words.optional.extend(chunk.words.iter().cloned());
+                    }
                     [word] if kind.is_some() || is_aside || is_general_word(word) => {
                         words.optional.push(word.clone())
                     }

@@ -63,13 +63,15 @@ struct QuestionWord {
 }
 
 impl QuestionIndex {
-    /// Creates an empty index. The tags `de` and `es` select their stemmers, and any other the English one. Commas
-    /// separate the groups of `synonyms`.
+    /// Creates an empty index. The tags `de`, `es`, `fr` and `pt-BR` select their stemmers, and any other the English
+    /// one. Commas separate the groups of `synonyms`.
     #[must_use]
     pub fn new(language_tag: &str, stop_words: &str, synonyms: &str) -> Self {
         let language = match language_tag {
             "de" => Language::German,
             "es" => Language::Spanish,
+            "fr" => Language::French,
+            "pt-BR" => Language::Portuguese,
             _other => Language::English,
         };
         let mut index = Self {

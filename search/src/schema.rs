@@ -28,7 +28,7 @@ use crate::fold::fold;
 use crate::places::{Point, PostalCode, state_name};
 
 /// Increment this whenever the fields or the analysis change. An index with another version is rebuilt.
-pub(crate) const SCHEMA_VERSION: u32 = 6;
+pub(crate) const SCHEMA_VERSION: u32 = 7;
 
 /// Unit of stored coordinates, in degrees: about one meter.
 pub(crate) const COORDINATE_UNIT_DEG: f64 = 1e-5;

@@ -20,8 +20,9 @@ use crate::named_kinds::kind_mask;
 use crate::names::words_in_name_filter;
 use crate::namesakes::{add_namesakes, lift_undated_namesakes};
 use crate::plan::{Planner, with_tag_filters};
+use crate::price_order::{PriceLookup, rank_by_shown_price};
 use crate::query::{
-    Hit, MatchStrictness, PAGE_SIZE_MAX, Query, Refusal, Results, Scope, SearchError, SearchOutcome,
+    Hit, MatchStrictness, PAGE_SIZE_MAX, Query, Refusal, Results, Scope, SearchError, SearchOutcome, Sort,
 };
 use crate::query_words::RequiredTerm;
 use crate::snippet::Highlighter;
@@ -68,6 +69,21 @@ impl Index {
         query: &Query,
         is_available: Option<AvailabilityCheck<'_>>,
     ) -> Result<SearchOutcome, SearchError> {
+        self.search_with_prices(scope, query, is_available, None)
+    }
+
+    /// Like [`search_in`](Self::search_in). With `shown_price`, [`Sort::Price`] uses that instead of the indexed price.
+    ///
+    /// # Errors
+    /// See [`search`](Self::search).
+    pub fn search_with_prices(
+        &self,
+        scope: &Scope,
+        query: &Query,
+        is_available: Option<AvailabilityCheck<'_>>,
+        shown_price: Option<PriceLookup<'_>>,
+    ) -> Result<SearchOutcome, SearchError> {
+        let shown_price = shown_price.filter(|_lookup| query.sort == Sort::Price);
         let snapshot = self.snapshot();
         let print = query_fingerprint(&cursor_fingerprint_input(scope, query));
         let cursor = match &query.cursor {
@@ -97,13 +113,17 @@ impl Index {
             Some(cities) => Some(facets::count_facets(&snapshot, &found.groups, cities)?),
             None => None,
         };
+        if let Some(shown_price) = shown_price {
+            let count = query.limit.clamp(1, PAGE_SIZE_MAX);
+            rank_by_shown_price(&snapshot, &asked.exact, shown_price, &mut found.groups, cursor, count);
+        }
         let page = Page::select(&found.groups, cursor, query.limit);
         let hits = page.to_hits(&snapshot, &found.wanted)?;
         let next = page.best.last().filter(|_| page.has_more).map(|(group, best)| {
             Cursor { query: print, now: now.as_second(), rank: best.rank, group: *group }.encode()
         });
         let alternatives = if found.groups.is_empty() {
-            find_alternatives(&snapshot, query, &asked, is_available)?
+            find_alternatives(&snapshot, query, &asked, is_available, shown_price)?
         } else {
             Vec::new()
         };
@@ -148,8 +168,9 @@ fn cursor_fingerprint_input(scope: &Scope, query: &Query) -> String {
     let days = if days == [None, None] { String::new() } else { format!(" {days:?}") };
     let audience = scope.audience.map(|audience| format!(" {audience}")).unwrap_or_default();
     let times = scope.time_of_day.map(|times| format!(" {times}")).unwrap_or_default();
+    let language = scope.language.map(|language| format!(" {language:?}")).unwrap_or_default();
     format!(
-        "{text:?} {understand} {zone:?} {near:?} {currency:?} {reader:?} {filters:?} {sort:?}{days}{audience}{times}"
+        "{text:?} {understand} {zone:?} {near:?} {currency:?} {reader:?} {filters:?} {sort:?}{days}{audience}{times}{language}"
     )
 }
 
@@ -303,6 +324,7 @@ fn find_alternatives(
     query: &Query,
     asked: &InterpretedQuery,
     is_available: Option<AvailabilityCheck<'_>>,
+    shown_price: Option<PriceLookup<'_>>,
 ) -> Result<Vec<Hit>, TantivyError> {
     let has_location = asked.exact.area.is_some() || query.filters.place.is_some();
     if asked.words.required.is_empty()
@@ -312,15 +334,23 @@ fn find_alternatives(
     }
     let plan = Planner::new(snapshot, &asked.words.to_general())?.plan(MatchStrictness::Strict)?;
     let tags = asked.tags.iter().map(|tag| tag.box_clone()).collect();
-    let groups = collect_matches(
+    let mut groups = collect_matches(
         snapshot,
         &*with_tag_filters(plan.map(|plan| plan.query), tags),
         &ExactFilters { kinds: kind_mask(query.filters.kinds.iter().copied()), ..asked.exact.clone() },
         asked.order,
         is_available,
-        ResultCollector::top_n(query.limit),
+        if shown_price.is_some() {
+            ResultCollector::unbounded()
+        } else {
+            ResultCollector::top_n(query.limit)
+        },
         |_segment, _doc, _group| {},
     )?;
+    if let Some(shown_price) = shown_price {
+        let count = query.limit.clamp(1, PAGE_SIZE_MAX);
+        rank_by_shown_price(snapshot, &asked.exact, shown_price, &mut groups, None, count);
+    }
     Page::select(&groups, None, query.limit).to_hits(snapshot, &Highlighter::default())
 }
 

@@ -38,13 +38,20 @@ pub(crate) struct QueryChunk {
     pub(crate) words: Vec<String>,
     /// Index of the quoted phrase that contains this chunk.
     pub(crate) phrase: Option<usize>,
+    /// The equivalent of French or Portuguese words, which the parsers read instead of them: "tonight" for "ce soir".
+    pub(crate) gloss: Option<&'static str>,
 }
 
 impl QueryChunk {
-    /// Returns the words joined by spaces. Returns an empty string for a quoted chunk, so that quoted text is
+    /// Returns the gloss, or else the words joined by spaces.
+    pub(crate) fn glossed_text(&self) -> String {
+        self.gloss.map_or_else(|| self.words.join(" "), str::to_owned)
+    }
+
+    /// Like [`glossed_text`](Self::glossed_text). Returns an empty string for a quoted chunk, so that quoted text is
     /// never parsed as a location, date or price.
     pub(crate) fn unquoted_text(&self) -> String {
-        if self.phrase.is_some() { String::new() } else { self.words.join(" ") }
+        if self.phrase.is_some() { String::new() } else { self.glossed_text() }
     }
 }
 
@@ -83,7 +90,7 @@ pub(crate) fn parse_keeping_symbols(
             // A single symbol is always punctuation, even if it is also a name.
             if typed > 0 || raw.chars().count() > 1 && is_name(&split_words(raw).concat()) {
                 words_typed += typed.max(1);
-                chunks.push(QueryChunk { raw: raw.to_owned(), words: split_words(raw), phrase });
+                chunks.push(QueryChunk { raw: raw.to_owned(), words: split_words(raw), phrase, gloss: None });
             }
         }
     }
@@ -92,7 +99,7 @@ pub(crate) fn parse_keeping_symbols(
     }
     let signs = parts.concat();
     if chunks.is_empty() && !signs.trim().is_empty() {
-        chunks.push(QueryChunk { words: split_words(&signs), raw: signs, phrase: None });
+        chunks.push(QueryChunk { words: split_words(&signs), raw: signs, phrase: None, gloss: None });
     }
     Ok(chunks)
 }

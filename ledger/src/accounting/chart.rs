@@ -159,7 +159,7 @@ impl Account {
         }
     }
 
-    pub(super) const fn of_tender(tender: Tender) -> Self {
+    pub(crate) const fn of_tender(tender: Tender) -> Self {
         match tender {
             // The operator's payment takes the place of the gateway's payout.
             Tender::Gateway | Tender::Operator => Self::Gateway,
@@ -261,7 +261,7 @@ impl Method {
     }
 
     /// Returns the method of buyers' money on an account, if the account takes any.
-    pub(super) fn of_account(account: Account) -> Option<Self> {
+    pub(crate) fn of_account(account: Account) -> Option<Self> {
         let methods = [
             (Account::Gateway, Self::Gateway),
             (Account::Cash, Self::Cash),

@@ -103,7 +103,7 @@ impl JournalRow {
             Some((first, _)) if payments.iter().all(|(method, _)| method == first) => *first,
             Some(_) => Method::Split,
             None if shared != 0 && shared == transaction.charged() => Method::Credit,
-            None => chosen,
+            None => transaction.shared_return.map_or(chosen, |(method, _amount)| method),
         })
     }
 
@@ -194,11 +194,14 @@ impl JournalRow {
             }
         }
         let credit = self.transaction().map(|transaction| (Method::Credit, transaction.exchange_credit()));
+        let returned = self.transaction().and_then(|transaction| transaction.shared_return);
         let moved = self.movements().iter().filter_map(|movement| {
             Method::of_account(Account::of_tender(movement.tender)).map(|method| (method, movement.amount))
         });
         let mut parts = Vec::new();
-        for (method, paid) in credit.into_iter().chain(moved).filter(|(_method, paid)| *paid != 0) {
+        for (method, paid) in
+            credit.into_iter().chain(returned).chain(moved).filter(|(_method, paid)| *paid != 0)
+        {
             let signed = |amount: Amount| if paid < 0 { -amount } else { amount };
             let limits: Vec<i64> = rest.values().map(|amount| signed(*amount).gross()).collect();
             for ((rate, amount), share) in rest.iter_mut().zip(spread(paid.saturating_abs(), &limits)) {

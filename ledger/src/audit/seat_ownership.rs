@@ -473,6 +473,7 @@ impl SeatAuditor<'_> {
                 | OutboxTask::ForgetRecipient { order, .. }
                 | OutboxTask::Notify { order, .. } => self.load_order(order).is_some(),
                 OutboxTask::Announce { performance, .. }
+                | OutboxTask::NotifyReservations { performance }
                 | OutboxTask::AnnounceVenueChange { performance, .. } => {
                     self.tallies.contains_key(&performance)
                 }

@@ -19,7 +19,7 @@ use super::entitlements::{Entitlements, GroupPart, OldTicket, PurchaseCode};
 use super::lines::{renumber, set_amount, waive};
 use super::source::{ExchangeSource, ExchangeTerms};
 use crate::box_office::counter_pricing::at_configured_price;
-use crate::command::PricedSeat;
+use crate::command::{PricedSeat, SeatOrArea};
 use crate::orders::history::Actor;
 use crate::pricing::{
     Basket, CodeUse, Fee, FeeScope, InheritedPrice, LineKind, LineRefund, OrderLine, Pricing, PricingRefusal,
@@ -52,6 +52,7 @@ pub(crate) struct Pair<'e> {
 
 impl<'e> ExchangePricer<'e> {
     pub(super) fn price(&self, seats: &mut [PricedSeat]) -> Result<(Pricing, Replacement), PricingRefusal> {
+        self.source.steps.sort_standing_tickets(self, seats);
         let pairs = self.pair(seats);
         let open = self.entitlements.open - total(&self.entitlements.ended_add_ons);
         let mut pricing = self.price_tickets(&pairs)?;
@@ -103,6 +104,17 @@ impl<'e> ExchangePricer<'e> {
                     || self.code().is_some_and(|code| code.text == line.name);
             if is_tier && !is_discount && line.discount > pair.old.reduction {
                 line.name.clear();
+            }
+        }
+    }
+
+    /// Puts standing tickets in the order of the tickets that they replace. Numbered seats stay in the order of their row.
+    pub(crate) fn sort_standing_tickets(&self, seats: &mut [PricedSeat]) {
+        if seats.iter().all(|seat| matches!(seat.place, SeatOrArea::Area(_))) {
+            let mut pairs = self.pair(seats);
+            pairs.sort_by_key(|pair| pair.old.state.index);
+            for (seat, pair) in seats.iter_mut().zip(pairs) {
+                *seat = pair.seat;
             }
         }
     }

@@ -23,7 +23,9 @@ use crate::gift_cards::{CardSplit, SaleItem};
 use crate::holds::hold::Hold;
 use crate::ids::{HoldId, OrderId, OrganizationId, PerformanceId, TillId};
 use crate::levels;
-use crate::money::{Draft, LineId, OrderAccount, Payment, Purchase, PurchaseState, TicketIndex, Transaction};
+use crate::money::{
+    Draft, Line, LineId, OrderAccount, Payment, Purchase, PurchaseState, TicketIndex, Transaction,
+};
 use crate::orders::eligibility::Party;
 use crate::orders::order::{Order, Refund, RefundId};
 use crate::orders::purchase::TillPayment;
@@ -187,6 +189,13 @@ steps! {
     below PACKAGE_INVOICES {
         package_payments(first: &Order, due: i64) -> Option<Vec<Payment>> = None;
         paid_for_moved_seats(state: &PurchaseState, payer: &Order) -> i64 = 0;
+    }
+    below TRACEABLE_EXCHANGES {
+        sort_standing_tickets(pricer: &ExchangePricer<'_>, seats: &mut [PricedSeat]) = ();
+        trace_shared_return(transaction: &mut Transaction, exchange_credit: i64, others: &[Transaction]) = ();
+    }
+    below SEPARATE_DONATION_REFUNDS {
+        record_separate_refund(line: &mut Line, ends_with_tickets: bool) = ();
     }
 }
 

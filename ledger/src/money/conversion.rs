@@ -62,6 +62,7 @@ impl OrderAccount {
             inherited: 0,
             withheld: 0,
             is_shared: false,
+            refunded_separately: 0,
         };
         let mut lines = Vec::with_capacity(order.lines().len());
         for ordered in order.lines() {

@@ -106,6 +106,10 @@ pub struct Line {
     #[stored(since = 21)]
     #[serde(default)]
     pub is_shared: bool,
+    /// For a reversed donation, the part that was refunded by itself, before the purchase's last ticket was canceled.
+    #[stored(since = 23)]
+    #[serde(default)]
+    pub refunded_separately: i64,
 }
 
 /// The money that moved through one tender for one checkout. A split payment at a till is two payments.
@@ -230,6 +234,14 @@ impl Line {
     #[must_use]
     pub fn open(&self) -> Amount {
         (if self.is_sold { self.price } else { Amount::ZERO }) + self.retained - self.reduced
+    }
+
+    /// Sets [`refunded_separately`](Self::refunded_separately). Call it before the reversal clears the reductions.
+    pub(crate) fn record_separate_refund(&mut self, ends_with_tickets: bool) {
+        if self.item == Item::Donation {
+            self.refunded_separately =
+                if ends_with_tickets { self.reduced.gross() } else { self.price.gross() };
+        }
     }
 
     pub(super) fn remainder(&self) -> i64 {

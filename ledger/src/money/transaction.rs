@@ -4,7 +4,7 @@ use marquee_schema::Stored;
 use serde::Deserialize;
 
 use super::{Amount, Purchase};
-use crate::accounting::{Channel, Method, TaxClass};
+use crate::accounting::{Account, Channel, Method, TaxClass};
 use crate::ids::{AccountId, CardId, EventId, OrderId, OrganizationId, PerformanceId, TillId};
 use crate::money::currency::Currency;
 use crate::orders::history::Actor;
@@ -51,6 +51,11 @@ pub struct Transaction {
     #[stored(since = 20)]
     #[serde(default)]
     pub is_imported: bool,
+    /// The part of [`Balances::shared`] that is no exchange credit, with the method of the other order's payment that
+    /// returns it. Older rows count it as credit, which keeps the figures of closed periods.
+    #[stored(since = 23)]
+    #[serde(default)]
+    pub shared_return: Option<(Method, i64)>,
 }
 
 /// The seller of a purchase.
@@ -324,6 +329,7 @@ impl Transaction {
             balances: Balances::default(),
             value_at_ms: None,
             is_imported: false,
+            shared_return: None,
         }
     }
 
@@ -346,7 +352,32 @@ impl Transaction {
     /// Returns the shared money that reports list as exchange credit. A basket's member has its own payment method instead.
     pub(crate) fn exchange_credit(&self) -> i64 {
         let is_member = self.order.is_some_and(|order| order.is_basket_member);
-        if is_member && self.cause != TransactionCause::Exchange { 0 } else { self.balances.shared }
+        if is_member && self.cause != TransactionCause::Exchange {
+            0
+        } else {
+            self.balances.shared - self.shared_return.map_or(0, |(_method, amount)| amount)
+        }
+    }
+
+    /// Sets [`shared_return`](Self::shared_return). `exchange_credit` is the credit that the change moved to the order,
+    /// and `others` are all transactions of the change.
+    pub(crate) fn trace_shared_return(&mut self, exchange_credit: i64, others: &[Self]) {
+        let amount = self.balances.shared - exchange_credit;
+        if self.exchange_credit() == 0 || amount == 0 || amount.signum() != self.charged().signum() {
+            return;
+        }
+        // The payer's money leaves at once, or stays open as a refund, a lower invoice or a chargeback.
+        let returned = |other: &Self| (other.charged() - other.balances.shared) * amount.signum();
+        let payers = others.iter().filter(|other| other.order != self.order && returned(other) > 0);
+        let Some(payer) = payers.max_by_key(|other| returned(other)) else { return };
+        let method = match payer.movements.as_slice() {
+            [] => payer.order.map(|order| order.method),
+            [only] if only.amount.abs() >= amount.abs() => {
+                Method::of_account(Account::of_tender(only.tender))
+            }
+            _several => Some(Method::Split),
+        };
+        self.shared_return = method.map(|method| (method, amount));
     }
 
     /// Returns whether any amount changes. The journal omits other transactions, such as the sale of free tickets.

@@ -433,6 +433,7 @@ impl<'t> Reader<'t> {
                 | OutboxTask::Notify { .. }
                 | OutboxTask::Announce { .. }
                 | OutboxTask::AnnounceVenueChange { .. }
+                | OutboxTask::NotifyReservations { .. }
                 | OutboxTask::ForgetRecipient { .. }
                 | OutboxTask::Report { .. } => None,
             });

@@ -15,25 +15,48 @@ const UNIT_SUFFIXES: [(&str, &str); 5] = [
 ];
 const MINUTE_SUFFIXES: &str = "min mins minute minutes minuten minutos";
 
-/// Parses an integer such as `30` or `30.0`. Accepts `30 min` if the field name contains that unit, as
-/// `doors_minutes` does.
+/// The characters that separate thousands.
+const GROUP_SEPARATORS: [char; 5] = [',', '.', ' ', '\'', '’'];
+
+/// Parses a typed integer. It is like [`parse_integer_cell`], but also accepts thousands separators: `1,200`, `1.200`
+/// or `1 200`.
 #[must_use]
 pub fn parse_integer<T: FromStr>(text: &str, field: &str) -> Option<T> {
-    let text = normalize_to_ascii(text).to_lowercase();
-    let number = text.trim_end_matches(|letter: char| !letter.is_ascii_digit());
-    let unit = text[number.len()..].trim_matches([' ', '.']);
-    let is_own = |(name, words): &(&str, &str)| {
-        field.split('_').any(|part| part == *name) && words.split(' ').any(|word| word == unit)
-    };
-    if !unit.is_empty() && !UNIT_SUFFIXES.iter().any(is_own) {
-        return None;
-    }
+    parse_integer_cell(text, field).or_else(|| remove_grouping(&strip_unit(text, field)?)?.parse().ok())
+}
+
+/// Parses an integer in a file, such as `30` or `30.0`. Accepts `30 min` if the field name contains that unit, as
+/// `doors_minutes` does.
+#[must_use]
+pub fn parse_integer_cell<T: FromStr>(text: &str, field: &str) -> Option<T> {
+    let number = strip_unit(text, field)?;
     match number.split_once(['.', ',']) {
         None => number.parse().ok(),
         // Accept `30.0` and `30.00`, but not `30.000`, which could mean thirty thousand.
         Some((whole, "0" | "00")) => whole.parse().ok(),
         Some(_fraction) => None,
     }
+}
+
+/// Returns the normalized text up to its last digit, or `None` if the rest is not a unit of the field.
+fn strip_unit(text: &str, field: &str) -> Option<String> {
+    let text = normalize_to_ascii(text).to_lowercase();
+    let number = text.trim_end_matches(|letter: char| !letter.is_ascii_digit());
+    let unit = text[number.len()..].trim_matches([' ', '.']);
+    let is_own = |(name, words): &(&str, &str)| {
+        field.split('_').any(|part| part == *name) && words.split(' ').any(|word| word == unit)
+    };
+    (unit.is_empty() || UNIT_SUFFIXES.iter().any(is_own)).then(|| number.to_owned())
+}
+
+/// Returns a number without its thousands separators, or `None` if it is not grouped in threes.
+fn remove_grouping(number: &str) -> Option<String> {
+    let separator = number.chars().find(|sign| GROUP_SEPARATORS.contains(sign))?;
+    let (first, rest) = number.split_once(separator)?;
+    let is_grouped = (1..=3).contains(&first.len())
+        && first.starts_with(|digit: char| matches!(digit, '1'..='9'))
+        && rest.split(separator).all(|group| group.len() == 3);
+    is_grouped.then(|| number.replace(separator, ""))
 }
 
 /// Parses a yes/no cell. An empty cell means no.
@@ -64,7 +87,19 @@ mod tests {
             ("-1", "ticket_limit", None),
             ("", "ticket_limit", None),
         ] {
-            assert_eq!(parse_integer::<u32>(text, field), number, "{text} in {field}");
+            assert_eq!(parse_integer_cell::<u32>(text, field), number, "{text} in {field}");
+        }
+    }
+
+    #[test]
+    fn typed_number_may_have_thousands_separators() {
+        for text in ["1200", "1200.0", "1,200", "1.200", "1\u{202f}200", "1’200", "1,200 min"] {
+            assert_eq!(parse_integer::<u32>(text, "doors_minutes"), Some(1_200), "{text}");
+        }
+        assert_eq!(parse_integer::<u32>("1.000.000", "capacity"), Some(1_000_000));
+        for text in ["1,20", "1,2000", "0.500", ",200", "1200,000", "1,200.500", "1,200.5", "1 2", "1,200 h"]
+        {
+            assert_eq!(parse_integer::<u32>(text, "doors_minutes"), None, "{text}");
         }
     }
 }

@@ -749,7 +749,7 @@ routes! {
     POST   "/organizer/performances/{id}/deletion"                Id       Organizer(EditCatalog)      Default Small Page 1 Never  NoStore Change("performances.delete") needs Prepare => ORGANIZER_PERFORMANCE_DELETION;
     GET    "/organizer/performances/{id}/orders"                  Id       Organizer(ViewOrders)       Default Small Page 1 Never  NoStore Read("performances.bookings.view") => ORGANIZER_PERFORMANCE_ORDERS;
     GET    "/organizer/performances/{id}/waitlist"                Id       Organizer(ViewOrders)       Default Small Page 1 Never  NoStore Read("performances.waitlist.view") => ORGANIZER_WAITLIST;
-    GET    "/organizer/performances/{id}/cancellation"            Id       Organizer(EditCatalog)      Default Small Page 1 Never  NoStore Off    => ORGANIZER_PERFORMANCE_CANCELLATION;
+    GET    "/organizer/performances/{id}/cancellation"            Id       Organizer(EditCatalog)      Default Small Page 1 Never  NoStore Read("performances.cancellation.view") => ORGANIZER_PERFORMANCE_CANCELLATION;
     POST   "/organizer/performances/{id}/cancellation"            Id       Organizer(EditCatalog)      Default Small Page 1 Never  NoStore Change("performances.cancellation.submit") needs Prepare => ORGANIZER_PERFORMANCE_CANCELLATION_POST;
     GET    "/organizer/performances/{id}/reschedule"              Id       Organizer(EditCatalog)      Default Small Page 1 Never  NoStore Off    => ORGANIZER_PERFORMANCE_RESCHEDULE;
     POST   "/organizer/performances/{id}/reschedule"              Id       Organizer(EditCatalog)      Default Small Page 1 Never  NoStore Change("performances.reschedule.submit") needs Prepare => ORGANIZER_PERFORMANCE_RESCHEDULE_POST;

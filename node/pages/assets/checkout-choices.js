@@ -3,12 +3,15 @@
  * the notices, the cancellation terms and the button's label are taken from it, so the buyer's details and the payment form stay as they are.
  */
 
+import { hasRestoredChoices, saveDraft } from "./checkout-draft.js";
 import { announcer, make } from "./elements.js";
 import { noteCheckout } from "./hold/own.js";
+import { askForReview, isInReview, payButton, reveal, showPayProblem } from "./pay-button.js";
 import { markLimits } from "./steppers.js";
 import { t } from "./texts.js";
 
 const TIMEOUT_MS = 15_000;
+const ALERTS = "#checkout-notices > :is([role=alert], #unpayable)";
 
 /**
  * @param {string} selector
@@ -21,11 +24,19 @@ const form = /** @type {HTMLFormElement} */ (find("#checkout-form"));
 const order = find("#order");
 const url = `${form.getAttribute("action")}/changes`;
 const say = announcer(find("[data-testid=announcements]"));
-let isSaving = false;
+/** The requests in progress. @type {Promise<void> | undefined} */
+let saving;
 /** Whether a field was edited after the last request was sent. Its response must not overwrite that field. */
 let isEdited = false;
 /** @type {{button?: HTMLButtonElement} | undefined} */
 let queued;
+/** The total that the buyer saw when pressing Pay, if changes were still unsaved then. @type {string | undefined} */
+let pressedTotal;
+/** Resolves when Pay is no longer pressed. */
+let release = Promise.resolve();
+
+const shownTotal = () => String(["expected_total", "expected_rest"].map((name) => new FormData(form).get(name)));
+const totalIfUnsaved = () => (saving || isEdited ? shownTotal() : undefined);
 
 order.addEventListener("input", () => (isEdited = true));
 order.addEventListener("change", (event) => {
@@ -39,27 +50,69 @@ order.addEventListener("keydown", (event) => {
   save();
 });
 
+// Pressing the button ends the edit of a field, whose new total can arrive before the click.
+payButton.addEventListener("pointerdown", () => {
+  pressedTotal = totalIfUnsaved();
+  release = new Promise((resolve) => {
+    for (const type of ["pointerup", "pointercancel", "contextmenu"]) addEventListener(type, () => setTimeout(resolve), { once: true });
+  });
+});
+
 // Captured at the document, so that it runs before the payment form asks for a token.
 document.addEventListener("submit", (event) => {
   if (event.target !== form) return;
   const button = /** @type {HTMLButtonElement | null} */ (event.submitter);
-  const isChange = button?.hasAttribute("formaction");
-  const invalid = find("[aria-invalid=true]", order);
-  if (!isChange && !isSaving && !invalid) return;
+  const action = button?.getAttribute("formaction");
+  // The language menu loads a new page.
+  if (action?.startsWith("/language")) return;
+  const seenTotal = pressedTotal ?? totalIfUnsaved();
+  pressedTotal = undefined;
+  if (button && action) save(button);
+  else if (saving || isEdited) payAfterSaving(seenTotal);
+  else if (mayPay(seenTotal)) return;
   event.preventDefault();
   event.stopPropagation();
-  if (button && isChange) save(button);
-  else invalid?.focus();
 }, { capture: true });
 
+if (hasRestoredChoices) save();
+
 /**
- * Sends one request at a time, so that the hold ends with the latest choices.
+ * Returns whether the order can be placed, or else shows why not.
+ * @param {string} [seenTotal] set if the choices were saved after the tap, so that the buyer has not seen the result
+ */
+function mayPay(seenTotal) {
+  if (isInReview()) return false;
+  const isFresh = seenTotal !== undefined;
+  const reason = find("[aria-invalid=true]", order) ?? (isFresh ? find(".fault", order) ?? find(ALERTS) : null);
+  showPayProblem();
+  if (reason) reveal(reason);
+  else if (isFresh && seenTotal !== shownTotal()) askForReview();
+  else return true;
+  return false;
+}
+
+/** @param {string} [seenTotal] */
+async function payAfterSaving(seenTotal) {
+  if (order.dataset.paying) return;
+  order.dataset.paying = "true";
+  payButton.setAttribute("aria-disabled", "true");
+  await (isEdited ? save() : saving);
+  delete order.dataset.paying;
+  payButton.removeAttribute("aria-disabled");
+  if (mayPay(seenTotal)) form.requestSubmit(payButton);
+}
+
+/**
+ * Sends one request at a time, so that the hold ends with the latest choices. Resolves when all are sent.
  * @param {HTMLButtonElement} [button]
  */
-async function save(button) {
+function save(button) {
   queued = { button: button?.name ? button : queued?.button };
-  if (isSaving) return;
-  isSaving = true;
+  saving ??= sendQueued();
+  return saving;
+}
+
+async function sendQueued() {
   order.setAttribute("aria-busy", "true");
   /** @type {HTMLButtonElement | undefined} */
   let pressed;
@@ -74,14 +127,18 @@ async function save(button) {
       // The hold has expired or was ordered in another tab.
       if (response.redirected || response.status === 410) return location.assign(form.action);
       const page = new DOMParser().parseFromString(await response.text(), "text/html");
+      // A new line in the order would move the button away from the pointer.
+      await release;
       if (!queued && !isEdited) show(page);
     }
   } catch {
     queued = undefined;
+    // The choices are still unsaved, so the next tap on Pay sends them again.
+    isEdited = true;
     find("#checkout-notices").replaceChildren(make("p", { class: "notice bad", role: "alert" }, t("no-connection-words")));
-    find("#checkout-notices").scrollIntoView({ block: "nearest" });
+    reveal(find(ALERTS));
   } finally {
-    isSaving = false;
+    saving = undefined;
     order.removeAttribute("aria-busy");
   }
 }
@@ -93,17 +150,22 @@ async function save(button) {
 function show(page) {
   const focused = order.contains(document.activeElement) ? document.activeElement?.id : "";
   const wasOpen = find("#code-box")?.hasAttribute("open");
-  for (const selector of ["#order", "#checkout-notices", "#cancellation-terms", "[data-testid=pay]"]) find(selector).replaceChildren(...find(selector, page).childNodes);
-  find("[data-testid=pay]").dataset.busy = find("[data-testid=pay]", page).dataset.busy;
+  for (const selector of ["#order", "#checkout-notices", "#cancellation-terms"]) find(selector).replaceChildren(...find(selector, page).childNodes);
+  const nextButton = find("[data-testid=pay]", page);
+  // Safari can drop a click if the pressed text node is removed before the release.
+  if (payButton.firstChild instanceof Text) payButton.firstChild.data = nextButton.textContent;
+  else payButton.textContent = nextButton.textContent;
+  payButton.dataset.busy = nextButton.dataset.busy;
   markLimits(order);
   if (wasOpen) find("#code-box")?.setAttribute("open", "");
   if (focused) (document.getElementById(focused) ?? find("#code-button, #remove-code"))?.focus({ preventScroll: true });
   if (focused?.includes("card-")) (find("#card-box[open] #card-code") ?? find("#card-box summary"))?.focus({ preventScroll: true });
-  find("#checkout-notices > *")?.scrollIntoView({ block: "nearest" });
   say(find(".fault", order)?.textContent ?? (find("#rest") ?? find(".total", order)).innerText);
   noteCheckout(find("[data-hold]", page).dataset);
   showAttendees(page);
+  saveDraft();
   showPayment(page);
+  if (find(ALERTS)) reveal(find(ALERTS));
 }
 
 /**

@@ -2,11 +2,11 @@
 
 import { announcer, make } from "./elements.js";
 import { noteCheckout } from "./hold/own.js";
+import { sendOnce } from "./send-once.js";
 import { t } from "./texts.js";
 import { clock } from "./words.js";
 
 const TIMEOUT_MS = 15_000;
-const DETAILS_KEY = "marquee.buyer";
 
 let ticking = 0;
 const timer = document.querySelector("[data-testid=countdown]");
@@ -18,25 +18,7 @@ if (extend instanceof HTMLButtonElement) {
   extend.addEventListener("click", () => extendHold(extend));
 }
 
-try {
-  if (document.querySelector("[data-testid=add-more]")) carryDetails();
-} catch {
-  // Without storage, the buyer types the details again.
-}
-
-/** Keeps the typed details while the buyer adds or removes a line. The tab's next checkout takes and deletes them. */
-function carryDetails() {
-  const fields = /** @type {HTMLInputElement[]} */ ([...document.querySelectorAll("#checkout-form :is([name=email], [name=name], [name=billing_address])")]);
-  const kept = new URLSearchParams(sessionStorage.getItem(DETAILS_KEY) ?? "");
-  sessionStorage.removeItem(DETAILS_KEY);
-  for (const field of fields) {
-    field.value ||= kept.get(field.name) ?? "";
-    if (field.value) field.closest("details")?.setAttribute("open", "");
-  }
-  const keep = () => sessionStorage.setItem(DETAILS_KEY, String(new URLSearchParams(fields.map(({ name, value }) => [name, value]))));
-  document.querySelector("#release-form")?.addEventListener("submit", keep);
-  document.querySelector("[data-testid=add-more]")?.addEventListener("click", keep);
-}
+sendOnce(t("one-moment"));
 
 /**
  * Extends the hold without reloading, so that the buyer's details and the payment form stay as they are.
@@ -91,21 +73,3 @@ function count(timer) {
   ticking = setInterval(show, 250);
   show();
 }
-
-for (const form of document.querySelectorAll("form[data-once]")) {
-  form.addEventListener("submit", (event) => {
-    if (document.body.dataset.sending) {
-      event.preventDefault();
-      return;
-    }
-    document.body.dataset.sending = "true";
-    const button = event.submitter ?? form.querySelector("button");
-    button.setAttribute("aria-disabled", "true");
-    const spinner = document.createElement("span");
-    spinner.className = "spinner";
-    button.replaceChildren(spinner, button.dataset.busy ?? t("one-moment"));
-  });
-}
-
-// Who comes back by the browser's history finds the form as it was.
-addEventListener("pageshow", (event) => event.persisted && location.reload());

@@ -4,23 +4,33 @@
  */
 
 import { make } from "./elements.js";
+import { askForReview, markPosition, payButton, showPayProblem } from "./pay-button.js";
 import { language, t } from "./texts.js";
 
-/** How long the form may take to come. */
+/** How long the form may take to load. `checkout.css` hides the Pay button for at most as long. */
 const WAIT_MS = 15_000;
 
 const place = document.querySelector("[data-testid=payment-form]");
 const elsewhere = document.querySelector("[data-testid=pay-elsewhere]");
-const problem = document.querySelector("[data-testid=payment-problem]");
 const method = document.querySelector("input[name=method]");
 
 // A browser that goes back restores what stood here, which is spent.
 if (method) method.value = "hosted";
-if (place) show().catch(() => (place.hidden = true));
+if (place) show().then(() => finishLoading(true), () => finishLoading(false));
+
+/** Shows the Pay button, below either the form or the note about the gateway's page. */
+function finishLoading(isReady) {
+  place.hidden = !isReady;
+  elsewhere.hidden = isReady;
+  place.dataset.ready = String(isReady);
+  markPosition();
+}
 
 async function show() {
   const { script, function: name, key, account, currency, excluded } = place.dataset;
-  await new Promise((resolve, reject) => document.head.append(make("script", { src: script, onload: resolve, onerror: reject })));
+  const timeout = new Promise((_resolve, reject) => setTimeout(reject, WAIT_MS));
+  const loaded = new Promise((resolve, reject) => document.head.append(make("script", { src: script, onload: resolve, onerror: reject })));
+  await Promise.race([loaded, timeout]);
   const gateway = window[name](key, account ? { stripeAccount: account } : undefined);
   const elements = gateway.elements({
     mode: "payment",
@@ -35,13 +45,10 @@ async function show() {
   const ready = new Promise((resolve, reject) => {
     element.on("ready", resolve);
     element.on("loaderror", reject);
-    setTimeout(reject, WAIT_MS);
   });
   place.hidden = false;
   element.mount(place);
-  await ready;
-  elsewhere.hidden = true;
-  place.dataset.ready = "true";
+  await Promise.race([ready, timeout]);
   // Before the checkout says that it is paying.
   method.form.addEventListener("submit", (event) => pay(event, { gateway, elements }), { capture: true });
 }
@@ -58,7 +65,7 @@ function appearance() {
 
 /** Lets the order go when there is a token for what was typed. */
 async function pay(event, { gateway, elements }) {
-  if (method.value !== "hosted") return;
+  if (method.value !== "hosted" || document.body.dataset.sending) return;
   // Changing the order needs no token, and neither does an order that has become free.
   if (event.submitter?.hasAttribute("formaction") || place.closest("[hidden]")) return;
   if (method.form.querySelector("[name=pay_later]:checked")) return;
@@ -66,16 +73,18 @@ async function pay(event, { gateway, elements }) {
   event.stopImmediatePropagation();
   if (place.dataset.asking) return;
   place.dataset.asking = "true";
-  const button = event.submitter ?? method.form.querySelector("[data-testid=pay]");
-  button.setAttribute("aria-disabled", "true");
+  payButton.setAttribute("aria-disabled", "true");
+  const { amount } = place.dataset;
   const { token, error } = await chosen(gateway, elements);
   delete place.dataset.asking;
-  button.removeAttribute("aria-disabled");
-  problem.hidden = !error;
-  problem.textContent = error ?? "";
+  payButton.removeAttribute("aria-disabled");
+  if (place.dataset.amount !== amount || place.closest("[hidden]")) return askForReview();
+  showPayProblem(error);
   if (error) return;
   method.value = token;
-  method.form.requestSubmit(button);
+  method.form.requestSubmit(payButton);
+  // If the order was held back or its page load is stopped, the next tap needs a new token.
+  method.value = "hosted";
 }
 
 async function chosen(gateway, elements) {

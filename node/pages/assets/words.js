@@ -46,6 +46,6 @@ export function clock(milliseconds) {
 
 /** The name of a ticket type: `adult` → `Adult`; one that only this organizer has is shown by its key. */
 export function concessionName(key) {
-  const words = key.replaceAll(/[_-]+/g, " ");
+  const words = key.replaceAll(/\p{Lu}/u.test(key) ? /_+/g : /[_-]+/g, " ");
   return known(`concession-${key.toLowerCase().replaceAll(/[_ ]/g, "-")}`) ?? words.charAt(0).toUpperCase() + words.slice(1);
 }

@@ -40,7 +40,7 @@
 //!   along with `find-nearest`. `hint-apart` and `hint-single` warn about a selection, and `line` warns that
 //!   the map is not live.
 //! - Waiting room: `room[data-state]`, `room-join`, `room-position`, `room-countdown` and `room-message`.
-//! - Checkout: `checkout`, `countdown`, `extend`, `release`, `pay`, and `payment-form[data-ready]`, which
+//! - Checkout: `checkout`, `countdown`, `extend`, `release`, `pay`, and `payment-form[data-ready=true]`, which
 //!   contains the gateway's iframe.
 //! - Booking: `order-status[data-status]`, `payment-pending`, `next-step`,
 //!   `ticket[data-ticket-id][data-status]`, `qr`, `cancel-link`, `cancel-review`, `refund-total`,

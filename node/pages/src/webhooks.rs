@@ -17,7 +17,8 @@ use marquee_webhooks::format_secret;
 use serde::Deserialize;
 
 use crate::back_office::access::OrganizerContext;
-use crate::back_office::forms::form::FormValues;
+use crate::back_office::forms::form::{Field, FieldOption, FormValues};
+use crate::back_office::forms::form_state::FormState;
 use crate::back_office::view_models::Breadcrumb;
 use crate::organizations::credentials::describe_creator;
 use crate::site::error_pages::ProblemView;
@@ -46,6 +47,10 @@ struct EndpointPage {
     trail: Vec<Breadcrumb>,
     problem: Option<ProblemView>,
     endpoint: EndpointRow,
+    /// The value of the form's field, which may not be saved yet.
+    url: String,
+    is_enabled: bool,
+    original: String,
     kinds: Vec<EventTypeCheckbox>,
     /// The signing secret, if it was just created.
     secret: Option<String>,
@@ -177,13 +182,61 @@ async fn run_endpoint_action(
         let since_ms = context.now_ms().saturating_sub(hours.saturating_mul(HOUR_MS));
         use_cases::replay_since(&context, organization, id, since_ms).await?;
     } else {
-        let url = form.get("url");
-        let kinds = form.get_all("kinds");
-        let is_on = form.contains("enabled");
-        use_cases::update(&context, organization, id, Some(&url), Some(&kinds), Some(is_on)).await?;
-        return Ok(redirect_to(&format!("/organizer/webhooks/{id}?done=saved")));
+        return Box::pin(save_endpoint(organizer, id, posted)).await;
     }
     Ok(redirect_to(&format!("/organizer/webhooks/{id}?done=sent")))
+}
+
+async fn save_endpoint(
+    organizer: &OrganizerContext,
+    id: EndpointId,
+    posted: &PostedForm<FormValues>,
+) -> Result<Response, Problem> {
+    let context = organizer.context();
+    let organization = organizer.grant.organization;
+    let localizer = &organizer.localizer;
+    let endpoint = use_cases::find(&context, organization, id).await?;
+    let form = FormState::from_submission(posted).merged_with(&stored_values(&endpoint));
+    let url = form.fields.get("url");
+    let kinds = form.fields.get_all("kinds");
+    let is_enabled = form.fields.contains("enabled");
+    let mut result = form.check_conflicts(localizer, || {
+        let option =
+            |kind: WebhookEventType| FieldOption::new(kind.as_str(), event_type_label(organizer, kind));
+        let options = WebhookEventType::ALL.into_iter().map(option).collect();
+        vec![
+            Field::text("url", localizer.t("webhooks-url")),
+            Field { options, ..Field::with_kind("checks", "kinds", localizer.t("webhooks-kinds")) },
+        ]
+    });
+    if result.is_ok() {
+        result = use_cases::update(&context, organization, id, Some(&url), Some(&kinds), Some(is_enabled))
+            .await
+            .map(drop);
+    }
+    match result {
+        Ok(()) => Ok(redirect_to(&format!("/organizer/webhooks/{id}?done=saved"))),
+        Err(problem) => organizer.reject(problem, |problem| {
+            Ok(EndpointPage {
+                problem: Some(ProblemView::new(&problem)),
+                kinds: event_type_checkboxes(organizer, |kind| {
+                    kinds.iter().any(|word| word == kind.as_str())
+                }),
+                url,
+                is_enabled,
+                ..build_endpoint_page(organizer, &endpoint, &EndpointPageQuery::default())?
+            })
+        }),
+    }
+}
+
+fn stored_values((endpoint, _creator): &AttributedEndpoint) -> FormValues {
+    let mut values = FormValues::from_pairs([("url", endpoint.url.clone())]);
+    for kind in WebhookEventType::ALL {
+        values.push_checkbox("kinds", kind.as_str(), endpoint.kinds.has(kind));
+    }
+    values.push_checkbox("enabled", "on", endpoint.standing == EndpointStatus::On);
+    values
 }
 
 fn show_secret(organizer: &OrganizerContext, endpoint: &AttributedEndpoint) -> Result<Response, Problem> {
@@ -237,6 +290,9 @@ fn build_endpoint_page(
         problem: None,
         kinds: event_type_checkboxes(organizer, |kind| endpoint.kinds.has(kind)),
         endpoint: EndpointRow::new(organizer, attributed),
+        url: endpoint.url.clone(),
+        is_enabled: endpoint.standing == EndpointStatus::On,
+        original: stored_values(attributed).original(),
         secret: None,
         done: query.done.clone(),
         deliveries: deliveries.into_iter().map(|delivery| DeliveryRow::new(organizer, delivery)).collect(),

@@ -349,12 +349,15 @@ async fn pages_offer_cancel_and_accept_a_transfer() {
 
     // After the transfer is cancelled, its link shows an error page. The next transfer's link works.
     let back = ada.submit(&page, &format!("{booking}/tickets/0/call-back"), &[]).await;
-    assert_eq!(back.status, 303);
-    let page = ada.get(&booking).await;
+    assert!(body_text(&page).contains("the ticket gets a new code"));
+    let page = ada.follow(&back).await;
+    assert!(body_text(&page).contains("The ticket has a new code"), "{}", body_text(&page));
     assert_eq!(body_text(&page).matches("data-testid=\"qr\"").count(), 2);
     assert_page(&Browser::new(&show.house).get(&first).await, 410, "This link is no longer valid");
     ada.submit(&page, &transfer, &to).await;
-    let link = transfer_link(&ada.get(&booking).await);
+    let page = ada.follow(&back).await;
+    assert!(!body_text(&page).contains("The ticket has a new code"), "the old URL confirms nothing");
+    let link = transfer_link(&page);
 
     // A guest accepts. The link redirects to a URL without the token, and validation errors are shown with
     // the form.
@@ -396,6 +399,13 @@ async fn pages_offer_cancel_and_accept_a_transfer() {
     let mut elsewhere = Browser::new(&show.house);
     let through = elsewhere.get(&format!("/tickets/{id}?key={own}")).await;
     assert_page(&elsewhere.follow(&through).await, 200, "Your ticket");
+    let is_listed = |list: &TestResponse| body_text(list).contains("Transferred to you by Ada");
+    assert!(is_listed(&grace.get("/bookings").await));
+    let list = elsewhere.get("/bookings").await;
+    assert!(is_listed(&list));
+    let forgotten = elsewhere.submit(&list, "/bookings", &[]).await;
+    assert!(!is_listed(&elsewhere.follow(&forgotten).await));
+    assert_eq!(elsewhere.get(&format!("/tickets/{id}")).await.status, 303, "the token is forgotten too");
     let page = ada.get(&booking).await;
     assert!(
         body_text(&page).contains("Transferred to Grace")
@@ -410,6 +420,7 @@ async fn pages_offer_cancel_and_accept_a_transfer() {
     let pending = grace.follow(&offered).await;
     let cancelled = grace.submit(&pending, &format!("/tickets/{id}/call-back"), &[]).await;
     let ticket = grace.follow(&cancelled).await;
+    assert!(body_text(&ticket).contains("The ticket has a new code"));
     assert!(body_text(&ticket).contains("data-testid=\"qr\""));
 
     // A ticket transferred to an account appears in its bookings. Visitors without a session are asked to
@@ -434,6 +445,7 @@ async fn pages_offer_cancel_and_accept_a_transfer() {
     let accepted = bob.submit(&asked, &acceptance, &[]).await;
     assert_page(&bob.follow(&accepted).await, 200, "Your ticket");
     assert!(body_text(&bob.get("/bookings").await).contains("Transferred to you by Grace"));
+    assert!(!body_text(&grace.get("/bookings").await).contains("booking-card\""), "she has passed it on");
     assert_page(&grace.get(&format!("/tickets/{id}")).await, 410, "This link is no longer valid");
     let stranger = Browser::new(&show.house).get(&format!("/tickets/{id}")).await;
     assert!(stranger.header("location").starts_with("/sign-in?then=%2Ftickets%2F"), "{stranger:?}");

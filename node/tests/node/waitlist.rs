@@ -11,7 +11,7 @@ use marquee_state::catalog::{Action, ActionRequest, Actor, CreatedEntity};
 use serde_json::{Value, json};
 
 use crate::accounts::email_verification::{sign_in_browser, verify_email};
-use crate::back_office::organizer_browser;
+use crate::back_office::{element_text, organizer_browser};
 use crate::fixtures::sales_fixture::{self, HoldTerms, ORGANIZER, SalesFixture, create_in_catalog};
 use crate::messaging::transactional_email::{
     first_link, start_with_mail, start_with_mail_settings, wait_for_email,
@@ -107,9 +107,64 @@ async fn party_of_four_buys_the_seats_that_another_party_declined() {
     let accepted = phone.get(&first_link(&email)).await;
     let checkout = phone.follow(&accepted).await;
     assert_page(&checkout, 200, "Checkout");
+    let buyer = [("method", "card_declined"), ("email", "bob@example.com"), ("name", "Bob Baker")];
+    Box::pin(phone.submit(&checkout, accepted.header("location"), &buyer)).await;
+    let checkout = phone.follow(&accepted).await;
+    assert_eq!(field_value(&checkout, "email"), "bob@example.com");
+
+    // Somebody else who has the link and the order's id does not see the details.
+    let mut friend = Browser::new(&show.house);
+    friend.cookies.insert("marquee_paid".to_owned(), phone.cookies["marquee_paid"].clone());
+    let forwarded = friend.get(&first_link(&email)).await;
+    let page = friend.follow(&forwarded).await;
+    assert_page(&page, 200, "Checkout");
+    assert_eq!(field_value(&page, "email"), "");
+
     let buyer = [("method", "card_ok"), ("email", "bob@example.com"), ("name", "Bob Baker")];
     let paid = phone.submit(&checkout, accepted.header("location"), &buyer).await;
     assert_eq!(body_text(&phone.follow(&paid).await).matches("data-testid=\"qr\"").count(), 4);
+    show.close().await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn an_account_sees_its_entry_and_is_warned_before_it_gives_up_its_offer() {
+    let (show, catcher) = start_with_mail().await;
+    let seats = Box::pin(sell_out(&show)).await;
+    Box::pin(verified_account(&show, "kim@example.com")).await;
+    let mut kim = Box::pin(sign_in_browser(&show, "kim@example.com")).await;
+    let page = format!("/performances/{}", show.performance);
+    let join_path = format!("{page}/waitlist");
+    let form = kim.get(&page).await;
+    let joined = kim.submit(&form, &join_path, &[("quantity", "2")]).await;
+    let entry_path = joined.header("location");
+    assert!(element_text(&kim.follow(&joined).await, "waitlist-warning").contains("you lose your place"));
+
+    let older_tab = kim.submit_once(&form, &join_path, &[("quantity", "3")]).await;
+    assert!(body_text(&kim.follow(&older_tab).await).contains("2 tickets, together"));
+    show.post(&show.performance_path("waitlist"), &[], &json!({"quantity": 3, "email": "kim@example.com"}))
+        .await;
+    let subject = "Confirm your place on the waiting list: Harbour Lights";
+    let confirmation =
+        kim.get(&first_link(&wait_for_email(&catcher, "kim@example.com", subject).await)).await;
+    assert!(element_text(&confirmation, "waitlist-warning").contains("you move to the end of the list"));
+    for path in [page.as_str(), "/bookings"] {
+        let shown = kim.get(path).await;
+        assert!(body_text(&shown).contains(entry_path), "{path}: {}", body_text(&shown));
+        assert!(!body_text(&shown).contains("data-testid=\"waitlist-join\""), "{path}");
+    }
+
+    let hold = format!("/v1/holds/{}", seats["id"].as_str().unwrap());
+    show.send("DELETE", &hold, &[("x-hold-token", seats["token"].as_str().unwrap())], &Value::Null).await;
+    assert!(body_text(&kim.get("/bookings").await).contains("Held for you"));
+    let accepted = kim.get(&entry_path.replace('?', "/acceptance?")).await;
+    let checkout = kim.follow(&accepted).await;
+    assert!(body_text(&checkout).contains("you lose your place on the list"), "{}", body_text(&checkout));
+    assert!(!body_text(&checkout).contains("data-testid=\"release\""));
+    let offer = field_value(&checkout, "remove");
+    let declined =
+        kim.submit_once(&checkout, &format!("/checkout/{offer}/release"), &[("remove", &offer)]).await;
+    assert_page(&kim.follow(&declined).await, 200, "You have left the waiting list");
+    assert!(!body_text(&kim.get("/bookings").await).contains("data-testid=\"waitlist-entries\""));
     show.close().await;
 }
 

@@ -52,7 +52,9 @@ pub(crate) fn valid_messages(
     let mut valid = Vec::new();
     let mut defined_in = HashMap::<&str, (&MessageFile, &str)>::new();
     for file in &folder.files {
-        let mut found = invalid_entries(file);
+        let truncated = truncated_messages(file, originals);
+        let mut found = invalid_entries(file, &truncated);
+        let truncated_keys: BTreeSet<&str> = truncated.into_values().collect();
         for message in file.messages() {
             let key = message.id.name;
             let mistakes = if let Some((other, name)) = defined_in.get(key) {
@@ -60,6 +62,9 @@ pub(crate) fn valid_messages(
                 vec![Finding::error(&file.path, Some(file.line_of(key)), text)]
             } else {
                 defined_in.insert(key, (file, key));
+                if truncated_keys.contains(key) {
+                    continue;
+                }
                 check_message(file, message, originals.get(key))
             };
             if !mistakes.iter().any(|mistake| mistake.is_error) {
@@ -73,12 +78,37 @@ pub(crate) fn valid_messages(
     valid
 }
 
-fn invalid_entries(file: &MessageFile) -> Vec<Finding> {
+/// Returns the keys of the messages that the parser ended at a wrapped line, by the number of that line.
+fn truncated_messages(
+    file: &MessageFile,
+    originals: &HashMap<&str, Original>,
+) -> HashMap<usize, &'static str> {
+    let mut truncated = HashMap::new();
+    for pair in file.entries.windows(2) {
+        let [Entry::Message(message), Entry::Junk { content }] = pair else { continue };
+        let line = content.lines().next().unwrap_or_default();
+        let first_word = line.split([' ', ':']).next().unwrap_or_default();
+        let is_own_message = line.contains('=') || originals.contains_key(first_word);
+        let is_text = line.starts_with(|first: char| first.is_alphanumeric() || first == '[');
+        if line.starts_with(' ') || (is_text && !is_own_message) {
+            truncated.insert(file.line_of(content), message.id.name);
+        }
+    }
+    truncated
+}
+
+fn invalid_entries(file: &MessageFile, truncated: &HashMap<usize, &str>) -> Vec<Finding> {
     let mut findings = Vec::new();
     for error in &file.errors {
         // The parser notices an unclosed brace only in a later line, so name the start of the skipped text.
         let line = file.line_at(error.slice.as_ref().unwrap_or(&error.pos).start);
-        findings.push(Finding::error(&file.path, Some(line), format!("invalid syntax: {}", error.kind)));
+        let text = match truncated.get(&line) {
+            Some(key) => format!(
+                "`{key}` is cut off here; a further line must be indented, and must not start with `[`, `*` or `.`"
+            ),
+            None => format!("invalid syntax: {}", error.kind),
+        };
+        findings.push(Finding::error(&file.path, Some(line), text));
     }
     for entry in file.entries {
         if let Entry::Term(term) = entry {
@@ -229,6 +259,38 @@ mod tests {
         for (finding, start) in findings.iter().zip(expected) {
             assert!(finding.to_string().starts_with(start), "{finding}");
         }
+    }
+
+    /// Returns the usable keys and the findings of one file.
+    fn check(text: &str) -> (Vec<&'static str>, Vec<Finding>) {
+        let folder = Folder { tag: "it", files: vec![MessageFile::parse("it/a.ftl".into(), text)] };
+        let mut findings = Vec::new();
+        let valid = valid_messages(&folder, &BUILT_IN.originals, &mut findings);
+        (valid.into_iter().map(|(key, _text)| key).collect(), findings)
+    }
+
+    #[test]
+    fn a_message_that_is_cut_off_is_skipped_and_tabs_indent() {
+        let (keys, findings) = check(
+            "help =\n    Aiuto\n    [e domande]\n\
+            tickets = { $count ->\n\t[one] { $count } biglietto\n\t\t*[other] { $count } biglietti\n}\n\
+            search = Cerca un\nevento\n\
+            language = Lingua\n\
+            my-bookings Prenotazioni\n",
+        );
+        assert_eq!(keys, ["tickets", "language"]);
+        let expected = [(3, "`help` is cut off"), (9, "`search` is cut off"), (11, "invalid syntax")];
+        assert_eq!(findings.len(), expected.len(), "{findings:#?}");
+        for (finding, (line, start)) in findings.iter().zip(expected) {
+            assert!(finding.line == Some(line) && finding.text.starts_with(start), "{finding}");
+        }
+    }
+
+    #[test]
+    fn every_mistake_of_a_long_file_has_its_line() {
+        let lines: Vec<String> = (1..=5_000).map(|line| format!("k{line} = è")).collect();
+        let (_keys, findings) = check(&lines.join("\r\n"));
+        assert!(findings.iter().map(|finding| finding.line).eq((1..=5_000).map(Some)));
     }
 
     #[test]

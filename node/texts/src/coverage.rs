@@ -7,7 +7,8 @@ use fluent_syntax::ast::{Entry, Resource};
 use fluent_syntax::serializer::serialize;
 
 use crate::check::Finding;
-use crate::locale::primary_subtag;
+use crate::language::Language;
+use crate::language_tags::primary_subtag;
 use crate::message_files::read_directory;
 use crate::registry::{BUILT_IN, LocaleData};
 
@@ -81,8 +82,8 @@ fn matches_key(pattern: &str, key: &str) -> bool {
 }
 
 fn measure(locale: &LocaleData, keys: &[&'static str]) -> Coverage {
-    let is_missing =
-        |key: &&str| primary_subtag(locale.messages[*key].layer.tag) != primary_subtag(locale.tag);
+    let is_english = |tag: &str| primary_subtag(tag) == Language::English.tag();
+    let is_missing = |key: &&str| is_english(locale.messages[*key].layer.tag) && !is_english(locale.tag);
     let layers = locale.messages.values().map(|message| message.layer);
     Coverage {
         tag: locale.tag,

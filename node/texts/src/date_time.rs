@@ -14,8 +14,8 @@ use marquee_ledger::gift_cards::products::UNDATED_MS;
 
 use super::Texts;
 use super::language::Language;
+use crate::language_tags::{canonical_locale, primary_subtag};
 use crate::locale::Locale;
-use crate::numbers::icu_locale;
 
 /// An instant in the formats that pages use.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -66,8 +66,10 @@ pub(crate) struct DateTimeFormatters {
 }
 
 impl DateTimeFormatters {
+    /// A language without data gets the English formats.
     pub(crate) fn new(tag: &str) -> Self {
-        let locale = || icu_locale(tag).into();
+        let known = canonical_locale(if has_date_formats(tag) { tag } else { Language::English.tag() });
+        let locale = || (&known).into();
         // The data is compiled in, and falls back to the root locale.
         let there = "formats of dates are compiled in";
         Self {
@@ -82,6 +84,16 @@ impl DateTimeFormatters {
             zone: NoCalendarFormatter::try_new(locale(), zone::SpecificShort).expect(there),
         }
     }
+}
+
+/// Returns whether a language has formats of its own. Those of the root locale write January as `M01`.
+pub(crate) fn has_date_formats(tag: &str) -> bool {
+    let sample = |tag: &str| {
+        let format = DateFormatter::try_new(canonical_locale(tag).into(), fieldsets::MDE::long()).ok()?;
+        let date = Date::try_new_gregorian(2000, 1, 15).ok()?;
+        Some(format.format(&date).to_string())
+    };
+    sample(tag) != sample("und")
 }
 
 const RECENT_TIMES_MAX: usize = 64;
@@ -136,14 +148,17 @@ impl Texts {
             true => formats.date.format(&shown.date).to_string(),
             false => formats.date_with_year.format(&shown.date).to_string(),
         };
+        // French writes the first of a month as an ordinal, which the locale data does not.
+        let is_ordinal = at.day() == 1 && primary_subtag(self.tag()) == "fr";
+        let with_ordinal = |text: String| if is_ordinal { text.replacen(" 1 ", " 1er ", 1) } else { text };
         FormattedTime {
             iso: at.strftime("%Y-%m-%dT%H:%M:%S%:z").to_string(),
-            text: replace_no_break_spaces(&format!("{text} {zone}")),
+            text: with_ordinal(replace_no_break_spaces(&format!("{text} {zone}"))),
             time: replace_no_break_spaces(&formats.time.format(&shown.time).to_string()),
-            date: replace_no_break_spaces(&date),
+            date: with_ordinal(replace_no_break_spaces(&date)),
             zone,
             month: formats.month.format(&shown.date).to_string(),
-            day: at.day().to_string(),
+            day: if is_ordinal { "1er".to_owned() } else { at.day().to_string() },
             weekday: formats.weekday.format(&shown.date).to_string(),
         }
     }
@@ -240,6 +255,23 @@ mod tests {
         assert_eq!(spanish.text, "vie, 5 dic, 19:30 hora local");
         let date = |tag| Texts::for_tag(tag).format_time(START_MS, &TimeZone::UTC, NOW_MS).date;
         assert_eq!(["fr", "pt-BR"].map(date), ["samedi 6 décembre", "sábado, 6 de dezembro"]);
+    }
+
+    #[test]
+    fn french_writes_the_first_of_a_month_as_an_ordinal() {
+        let first_ms = START_MS - 5 * 86_400_000;
+        let first = |tag| Texts::for_tag(tag).format_time(first_ms, &TimeZone::UTC, NOW_MS);
+        let french = first("fr");
+        assert_eq!([french.date, french.day], ["lundi 1er décembre", "1er"]);
+        assert!(french.text.starts_with("lun. 1er déc."), "{}", french.text);
+        assert_eq!(first("pt-BR").date, "segunda-feira, 1 de dezembro");
+    }
+
+    #[test]
+    fn a_language_without_data_has_english_dates() {
+        let date = Date::try_new_gregorian(2027, 1, 15).unwrap();
+        let formats = DateTimeFormatters::new("tlh");
+        assert_eq!(formats.date.format(&date).to_string(), "Friday, January 15");
     }
 
     #[test]

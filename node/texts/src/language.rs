@@ -3,7 +3,8 @@
 use http::{HeaderMap, header};
 use unic_langid::LanguageIdentifier;
 
-use crate::locale::primary_subtag;
+use crate::locale::find_closest;
+use crate::registry::BUILT_IN;
 
 /// A language that has every text. Buyers can also read other [`Locale`](crate::Locale)s.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -53,7 +54,8 @@ impl Language {
 
     /// Returns the `chosen` language, else the first supported one in `Accept-Language`, else English.
     pub fn negotiate(headers: &HeaderMap, chosen: Option<&str>) -> Self {
-        let ours = |tag: &str| Self::by_tag(primary_subtag(tag));
+        let complete = &BUILT_IN.locales[..Self::ALL.len()];
+        let ours = |tag: &str| Self::by_tag(find_closest(complete, tag)?.tag);
         let accepted = || accepted_tags(headers).iter().find_map(|tag| ours(tag));
         chosen.and_then(ours).or_else(accepted).unwrap_or(Self::English)
     }

@@ -21,6 +21,7 @@ mod date_time;
 mod editor;
 mod js_modules;
 mod language;
+mod language_tags;
 mod locale;
 pub mod message_files;
 mod money_format;
@@ -37,6 +38,7 @@ pub use date_time::FormattedTime;
 pub use editor::editor_translation_modules;
 use fluent_bundle::FluentArgs as MessageArguments;
 pub use language::Language;
+pub use language_tags::closest_tag;
 pub use locale::Locale;
 pub use message_files::message_files;
 pub use registry::install_languages;
@@ -214,9 +216,11 @@ impl LinkedText {
     }
 }
 
-/// Converts a key to sentence case: `senior_citizen` → `Senior citizen`.
+/// Converts a key to sentence case: `senior_citizen` → `Senior citizen`. A text with a capital letter is a name as
+/// the seller typed it, and keeps its hyphens: `Meia-entrada`.
 pub fn to_sentence_case(key: &str) -> String {
-    let words = key.replace(['_', '-'], " ");
+    let separators: &[char] = if key.contains(char::is_uppercase) { &['_'] } else { &['_', '-'] };
+    let words = key.replace(separators, " ");
     let mut letters = words.chars();
     letters.next().map_or_else(String::new, |first| first.to_uppercase().chain(letters).collect())
 }

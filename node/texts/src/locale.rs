@@ -3,6 +3,7 @@
 use http::HeaderMap;
 
 use crate::language::{Language, accepted_tags};
+use crate::language_tags::{LanguageTag, primary_subtag};
 use crate::registry::{BUILT_IN, LocaleData, installed_locales};
 
 /// A language for buyers: one of the complete [`Language`]s, another built-in one, or one that the operator added.
@@ -98,21 +99,11 @@ impl From<Language> for Locale {
     }
 }
 
-/// Finds the tag, else its language, else another region of that language.
-fn find_closest<'l>(locales: &'l [LocaleData], wanted: &str) -> Option<&'l LocaleData> {
-    let find = |tag: &str| locales.iter().find(|data| data.tag.eq_ignore_ascii_case(tag));
-    let is_related =
-        |data: &&LocaleData| primary_subtag(data.tag).eq_ignore_ascii_case(primary_subtag(wanted));
-    with_parents(wanted).find_map(find).or_else(|| locales.iter().find(is_related))
-}
-
-/// Returns a tag and its shorter forms: `zh-Hant-TW`, `zh-Hant`, `zh`.
-pub(crate) fn with_parents(tag: &str) -> impl Iterator<Item = &str> {
-    std::iter::successors(Some(tag), |tag| tag.rsplit_once('-').map(|(parent, _subtag)| parent))
-}
-
-pub(crate) fn primary_subtag(tag: &str) -> &str {
-    tag.split_once('-').map_or(tag, |(language, _rest)| language)
+pub(crate) fn find_closest<'l>(locales: &'l [LocaleData], wanted: &str) -> Option<&'l LocaleData> {
+    // Most calls pass the tag of a locale, which needs no parsing.
+    locales.iter().find(|data| data.tag == wanted).or_else(|| {
+        LanguageTag::parse(wanted).closest_first(locales, |data| &data.parsed_tag).first().copied()
+    })
 }
 
 #[cfg(test)]

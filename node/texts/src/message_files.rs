@@ -4,6 +4,7 @@
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
+use std::sync::OnceLock;
 use std::{fs, io};
 
 use fluent_syntax::ast::{Entry, Message};
@@ -37,6 +38,8 @@ pub(crate) struct Folder {
 pub(crate) struct MessageFile {
     pub(crate) path: String,
     text: &'static str,
+    /// The byte offset of each line feed, indexed for the first finding.
+    line_ends: OnceLock<Vec<usize>>,
     pub(crate) entries: &'static [Entry<&'static str>],
     pub(crate) errors: Vec<ParserError>,
 }
@@ -44,13 +47,13 @@ pub(crate) struct MessageFile {
 impl MessageFile {
     pub(crate) fn parse(path: String, text: &str) -> Self {
         // Some editors start a file with a byte order mark.
-        let text: &'static str =
-            encoding_rs::UTF_8.decode_with_bom_removal(text.as_bytes()).0.into_owned().leak();
+        let text = encoding_rs::UTF_8.decode_with_bom_removal(text.as_bytes()).0;
+        let text: &'static str = indent_with_spaces(&text).leak();
         let (resource, errors) = match parser::parse(text) {
             Ok(resource) => (resource, Vec::new()),
             Err(partial) => partial,
         };
-        Self { path, text, entries: resource.body.leak(), errors }
+        Self { path, text, line_ends: OnceLock::new(), entries: resource.body.leak(), errors }
     }
 
     /// Returns the name without the folder, such as `buying.ftl`.
@@ -71,8 +74,23 @@ impl MessageFile {
 
     /// Returns the line of a byte offset, starting at 1.
     pub(crate) fn line_at(&self, offset: usize) -> usize {
-        line_at(self.text.as_bytes(), offset)
+        let ends = self.line_ends.get_or_init(|| self.text.match_indices('\n').map(|(at, _)| at).collect());
+        ends.partition_point(|end| *end < offset) + 1
     }
+}
+
+/// Replaces the tabs at the start of each line, because Fluent accepts only spaces there.
+fn indent_with_spaces(text: &str) -> String {
+    if !text.contains('\t') {
+        return text.to_owned();
+    }
+    let mut indented = String::with_capacity(text.len());
+    for line in text.split_inclusive('\n') {
+        let rest = line.trim_start_matches('\t');
+        indented.push_str(&"    ".repeat(line.len() - rest.len()));
+        indented.push_str(rest);
+    }
+    indented
 }
 
 /// Returns the name and content of each built-in file of a language, sorted by name.

@@ -3,7 +3,7 @@
 use std::collections::HashMap;
 
 use crate::language::Language;
-use crate::locale::{primary_subtag, with_parents};
+use crate::language_tags::primary_subtag;
 
 /// One line per locale: its tag, and then patterns and currency symbols as `|name=value`.
 const FORMATS: &str = include_str!("../money-formats.txt");
@@ -18,7 +18,9 @@ impl MoneyFormat {
         let line = |tag: &str| FORMATS.lines().find_map(|line| line.strip_prefix(tag)?.strip_prefix('|'));
         let tag = if line(primary_subtag(tag)).is_some() { tag } else { Language::English.tag() };
         let mut fields = HashMap::new();
-        for field in with_parents(tag).filter_map(line).flat_map(|line| line.split('|')) {
+        // In the file, a region lists only what differs from its language.
+        for field in [tag, primary_subtag(tag)].into_iter().filter_map(line).flat_map(|line| line.split('|'))
+        {
             if let Some((name, value)) = field.split_once('=') {
                 fields.entry(name).or_insert(value);
             }

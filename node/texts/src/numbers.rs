@@ -9,6 +9,7 @@ use marquee_ledger::Currency;
 
 use super::Texts;
 use crate::currency::decimal_places;
+use crate::language_tags::canonical_locale;
 use crate::money_format::MoneyFormat;
 
 /// The number, money and list formatters of a locale.
@@ -20,14 +21,14 @@ pub(crate) struct NumberFormatters {
 
 impl NumberFormatters {
     pub(crate) fn new(tag: &str) -> Self {
-        let locale = icu_locale(tag);
+        let locale = canonical_locale(tag);
         // The data is compiled in, and falls back to the root locale.
         let decimal = DecimalFormatter::try_new((&locale).into(), DecimalFormatterOptions::default());
         let list = ListFormatter::try_new_and((&locale).into(), ListFormatterOptions::default());
         Self {
             decimal: decimal.expect("number formats are compiled in"),
             list: list.expect("list formats are compiled in"),
-            money: MoneyFormat::new(tag),
+            money: MoneyFormat::new(&locale.to_string()),
         }
     }
 
@@ -39,10 +40,6 @@ impl NumberFormatters {
     fn format(&self, number: &Decimal) -> String {
         self.decimal.format(number).to_string()
     }
-}
-
-pub(crate) fn icu_locale(tag: &str) -> icu_locale_core::Locale {
-    tag.parse().unwrap_or(icu_locale_core::Locale::UNKNOWN)
 }
 
 impl Texts {

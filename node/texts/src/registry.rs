@@ -12,10 +12,10 @@ use fluent_bundle::{FluentArgs, FluentResource, FluentValue};
 use fluent_syntax::ast;
 
 use crate::check::{Finding, valid_messages};
-use crate::date_time::DateTimeFormatters;
+use crate::date_time::{DateTimeFormatters, has_date_formats};
 use crate::js_modules::InlineMessages;
 use crate::language::Language;
-use crate::locale::with_parents;
+use crate::language_tags::LanguageTag;
 use crate::message_files::{Folder, built_in_folders, read_directory};
 use crate::numbers::NumberFormatters;
 
@@ -66,6 +66,7 @@ pub(crate) struct Message {
 /// Everything that a reader of one locale gets.
 pub(crate) struct LocaleData {
     pub(crate) tag: &'static str,
+    pub(crate) parsed_tag: LanguageTag<'static>,
     /// The closest built-in locale.
     pub(crate) base: &'static str,
     /// Includes the fallbacks.
@@ -129,6 +130,10 @@ impl BuiltIn {
                 let text = format!("define `{NAME_KEY}`, or the language menu shows \"{}\"", folder.tag);
                 findings.extend(folder.files.first().map(|file| Finding::warning(&file.path, None, text)));
             }
+            if !has_date_formats(folder.tag) {
+                let text = format!("there are no date formats for `{}`, so dates are in English", folder.tag);
+                findings.extend(folder.files.first().map(|file| Finding::warning(&file.path, None, text)));
+            }
             layers.push(Layer::leak(folder.tag, false, messages));
         }
         combine(&layers)
@@ -137,12 +142,15 @@ impl BuiltIn {
 
 /// Builds a locale for each tag. Of two layers with the same tag, the later one takes precedence.
 fn combine(layers: &[&'static Layer]) -> Vec<LocaleData> {
+    let offered: Vec<_> = layers.iter().map(|layer| LanguageTag::parse(layer.tag)).collect();
     let mut locales = Vec::<LocaleData>::new();
     for tag in layers.iter().map(|layer| layer.tag) {
         if locales.iter().any(|locale| locale.tag == tag) {
             continue;
         }
-        let mut fallbacks: Vec<&str> = with_parents(tag).chain([Language::English.tag()]).collect();
+        let parsed_tag = LanguageTag::parse(tag);
+        let related = parsed_tag.closest_first(&offered, |other| other).into_iter().map(|other| other.text);
+        let mut fallbacks: Vec<&str> = related.chain([Language::English.tag()]).collect();
         fallbacks.dedup();
         let mut messages = HashMap::new();
         let mut base = tag;
@@ -157,7 +165,7 @@ fn combine(layers: &[&'static Layer]) -> Vec<LocaleData> {
         }
         let numbers = NumberFormatters::new(tag);
         let dates = DateTimeFormatters::new(tag);
-        locales.push(LocaleData { tag, base, messages, numbers, dates, inline: OnceLock::new() });
+        locales.push(LocaleData { tag, parsed_tag, base, messages, numbers, dates, inline: OnceLock::new() });
     }
     locales
 }
@@ -265,5 +273,28 @@ pub(crate) mod tests {
         assert_eq!(texts("it"), ["FAQ", "Search", "Language"]);
         assert_eq!(texts("es")[0], "Ayuda");
         assert_eq!(["de", "de-CH"].map(|tag| locale_with(tag, &files).name()), ["Deutsch", "de-CH"]);
+    }
+
+    #[test]
+    fn a_locale_falls_back_to_another_region_before_english() {
+        let files = [("pt-PT", "help = Apoio"), ("pt-AO", ""), ("it-CH", "help = Aiuto"), ("it-SM", "")];
+        let text = |tag, key| format(locale_with(tag, &files), key, 2);
+        assert_eq!([text("pt-AO", "help"), text("pt-PT", "tickets")], ["Apoio", "2 ingressos"]);
+        assert_eq!([text("pt-BR", "help"), text("it-SM", "help")], ["Ajuda", "Aiuto"]);
+        assert_eq!(locale_with("pt-PT", &files).base, "pt-BR");
+    }
+
+    #[test]
+    fn a_language_without_date_formats_is_reported() {
+        let folders = ["tl", "tlh"].map(|tag| Folder {
+            tag,
+            files: vec![MessageFile::parse(format!("{tag}/a.ftl"), "locale-name = A")],
+        });
+        let mut findings = Vec::new();
+        BUILT_IN.extended(&folders, &mut findings);
+        assert_eq!(
+            Vec::from_iter(findings.iter().map(Finding::to_string)),
+            ["tlh/a.ftl: warning: there are no date formats for `tlh`, so dates are in English"]
+        );
     }
 }

@@ -1,11 +1,14 @@
-//! Query understanding: extracts a location, dates, times, an audience, a price and event kinds from the text.
+//! Query understanding: extracts a location, dates, times, an audience, accessibility features, a price and event
+//! kinds from the text.
 //!
 //! "jazz near 60601 this weekend under $50" yields the word `jazz`, a location, three days and a price. This
 //! module only parses. The [search](crate::search) decides whether a match is actually part of a name
 //! ("Midnight in Paris", "Friday Night Lights"), because it has access to the indexed names.
 
+mod access;
 mod ages;
 mod dates;
+mod glossary;
 mod place;
 mod price;
 mod scanner;
@@ -16,11 +19,13 @@ use std::ops::Range;
 use jiff::{Timestamp, ZonedDateTime};
 
 pub(crate) use self::dates::is_date_word;
+pub use self::glossary::QueryLanguage;
+pub(crate) use self::glossary::{add_glosses, detect_language};
 pub(crate) use self::place::{CITY_WORDS_MAX, could_be_city};
 pub use self::price::parse_amount;
 use self::scanner::Tokens;
 use crate::audience::Audience;
-use crate::document::{Currency, Kind};
+use crate::document::{Accessibility, Currency, Kind};
 use crate::places::{LocalitySource, Zip};
 use crate::synonyms;
 use crate::text::QueryChunk;
@@ -84,6 +89,7 @@ pub(crate) enum QueryConstraint {
     Days(TimeRange),
     Time(TimeOfDay),
     Audience(Audience),
+    Access(Accessibility),
     /// Not sold out.
     Available,
     /// A maximum price, or 0 for free events.
@@ -99,6 +105,7 @@ impl QueryConstraint {
             Self::Days(_)
             | Self::Time(_)
             | Self::Audience(_)
+            | Self::Access(_)
             | Self::Available
             | Self::PriceMax(_)
             | Self::Kind(_) => false,
@@ -168,6 +175,10 @@ pub(crate) fn parse_constraints(
             .flatten()
             .max_by_key(|(length, _meaning)| *length)
             .or_else(|| Some((typed.match_phrase(at, AVAILABLE_PHRASES)?, QueryConstraint::Available)))
+            .or_else(|| {
+                let (length, feature) = tokens.parse(at, access::parse_accessibility)?;
+                Some((length, QueryConstraint::Access(feature)))
+            })
             .or_else(|| (!has_place).then(|| place::parse_location(&typed, at, places)).flatten())
             .or_else(|| (!has_price).then(|| price::parse_max_price(&typed, at, habits)).flatten())
             .or_else(|| synonyms::kind_for_word(typed.word(at)).map(|kind| (1, QueryConstraint::Kind(kind))));
@@ -181,6 +192,12 @@ pub(crate) fn parse_constraints(
         readings.push(ConstraintSpan { chunks: at..at + length, meaning });
         at += length;
     }
+    if let [only] = &readings[..]
+        && only.chunks.len() == 1
+        && access::is_ambiguous(&chunks[only.chunks.start].words.concat())
+    {
+        readings.clear();
+    }
     readings
 }
 
@@ -189,12 +206,12 @@ pub(crate) fn is_leading_word(word: &str) -> bool {
     LEADING_WORDS.split(' ').any(|listed| listed == word)
 }
 
-/// Extends each audience and time over the words that lead to it. Call this after looking for names, because "for" is
-/// not part of the title in "tickets for Children of Men".
+/// Extends each audience, time and accessibility feature over the words that lead to it. Call this after looking for
+/// names, because "for" is not part of the title in "tickets for Children of Men".
 pub(crate) fn add_leading_words(chunks: &[QueryChunk], spans: &mut [ConstraintSpan]) {
     let mut previous_end = 0;
     for span in spans {
-        while span.meaning.is_time_or_audience()
+        while (span.meaning.is_time_or_audience() || matches!(span.meaning, QueryConstraint::Access(_)))
             && span.chunks.start > previous_end
             && is_leading_word(&chunks[span.chunks.start - 1].unquoted_text())
         {
@@ -295,7 +312,10 @@ mod tests {
 
     fn describe_constraints(text: &str) -> String {
         let now: ZonedDateTime = NOW.parse().unwrap();
-        let chunks = parse(text).unwrap();
+        let mut chunks = parse(text).unwrap();
+        if let Some(language) = detect_language(&chunks, None) {
+            chunks = add_glosses(&chunks, language);
+        }
         let zone = now.time_zone().clone();
         let time = |t: Timestamp| t.to_zoned_datetime(zone.clone()).strftime("%m-%d %H:%M").to_string();
         let mut reported = Vec::new();
@@ -313,6 +333,7 @@ mod tests {
                 QueryConstraint::Days(span) => format!("{} to {}", time(span.from), time(span.to)),
                 QueryConstraint::Time(times) => times.to_string(),
                 QueryConstraint::Audience(audience) => audience.to_string(),
+                QueryConstraint::Access(feature) => format!("access {}", feature.bits()),
                 QueryConstraint::Available => "available".to_owned(),
                 QueryConstraint::PriceMax(money) => format!("max {} {:?}", money.minor, money.currency),
                 QueryConstraint::Kind(kind) => format!("kind {kind}"),
@@ -401,10 +422,62 @@ mod tests {
         assert_descriptions(texts);
     }
 
+    /// Each row has an English text, and others that mean the same.
+    #[test]
+    fn french_and_portuguese_are_understood_like_english() {
+        let cases = [
+            ("today", "aujourd’hui;hoje"),
+            ("tonight", "ce soir;hoje à noite;esta noite"),
+            ("tomorrow morning", "demain matin;amanhã de manhã"),
+            ("day after tomorrow", "après-demain;depois de amanhã"),
+            ("this weekend", "ce week-end;ce weekend;le week end;neste fim de semana;no final de semana"),
+            ("next week", "la semaine prochaine;na semana que vem"),
+            ("next friday", "vendredi prochain;na próxima sexta-feira;sexta que vem"),
+            ("saturday afternoon", "samedi après-midi;no sábado à tarde"),
+            ("jan 1", "le 1er janvier;dia 1º de janeiro"),
+            ("jan 8-10", "du 8 au 10 janvier;entre le 8 et le 10 janvier;de 8 a 10 de janeiro"),
+            ("in march", "en mars;em março"),
+            ("late february", "fin février;fim de fevereiro"),
+            ("until june 4", "jusqu’au 4 juin;até 4 de junho"),
+            ("after 9pm", "après 21h;après 9 heures du soir;depois das 21h;a partir das 9 da noite"),
+            ("tomorrow at 8:30pm", "demain à 20h30;amanhã às 20h30"),
+            ("at midnight", "à minuit;à meia-noite"),
+            ("movies for kids", "cinéma pour enfants;films pour toute la famille;filmes para crianças"),
+            ("for a 5 year old", "pour ma fille de 5 ans;enfants de moins de 6 ans;crianças de 5 anos"),
+            ("no kids", "sans enfants;sem crianças"),
+            ("all ages", "tout public;classificação livre"),
+            ("adults only", "réservé aux adultes;só para adultos"),
+            ("under €20", "à moins de 20 euros;moins de 20 €;abaixo de 20 euros"),
+            ("today under 50 BRL", "hoje até 50 reais;hoje até R$ 50;hoje até R$50"),
+            ("free", "gratuit;de graça"),
+            ("not sold out", "pas complet;não esgotado"),
+            ("near me", "près de chez moi;perto de mim"),
+            ("near Paris", "près de Paris;perto de Paris"),
+            (
+                "wheelchair accessible",
+                "accessible en fauteuil roulant;acessível para cadeirantes;barrierefrei",
+            ),
+            ("sign language", "en langue des signes;língua de sinais;en lengua de signos"),
+        ];
+        for (english, texts) in cases {
+            let expected = describe_constraints(english);
+            assert!(expected.starts_with(" | "), "{english:?} is {expected:?}");
+            for text in texts.split(';') {
+                assert_eq!(describe_constraints(text), expected, "{text}");
+            }
+        }
+    }
+
     #[test]
     fn texts_are_understood() {
         let cases = [
             ("jazz", "jazz | "),
+            ("wheelchair accessible opera", " | access 1; kind opera"),
+            ("wheelchair basketball", "wheelchair basketball | "),
+            ("Mardi Gras", "mardi gras | "),
+            ("Rio de Janeiro hoje", "rio de janeiro | 12-02 10:00 to 12-03 00:00"),
+            ("la quinta de Beethoven", "la quinta de beethoven | "),
+            ("concert mars", "mars | kind concert"),
             ("60601", " | zip 60601"),
             ("jazz near 60601 this weekend", "jazz | zip 60601; 12-04 17:00 to 12-07 00:00"),
             ("jazz 60601-1234", "jazz | zip 60601-1234"),

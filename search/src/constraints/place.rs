@@ -6,6 +6,7 @@ use std::ops::Range;
 use super::{ChunkedInput, Gazetteer, QueryConstraint};
 use crate::analysis::{is_stop_word, is_unspaced_script};
 use crate::general_words::is_function_word;
+use crate::names::folded_words;
 use crate::places::{Country, LocalitySource, state_code};
 use crate::synonyms;
 use crate::text::QueryChunk;
@@ -104,11 +105,13 @@ fn parse_city(
     places: &dyn Gazetteer,
 ) -> Option<(usize, QueryConstraint)> {
     for length in (1..=CITY_WORDS_MAX).rev() {
-        let words: Vec<&str> = (at..at + length).map(|nth| typed.word(nth)).collect();
-        if words.contains(&"") || !could_be_city(typed.chunks, &(at..at + length)) {
+        if (at..at + length).any(|nth| typed.word(nth).is_empty())
+            || !could_be_city(typed.chunks, &(at..at + length))
+        {
             continue;
         }
-        let spaced = words.join(" ");
+        // A gloss would rename "Le Havre".
+        let spaced = folded_words(&typed.chunks[at..at + length]).join(" ");
         let name = if spaced.starts_with(is_unspaced_script) { spaced.replace(' ', "") } else { spaced };
         let has_comma = typed.raw(at + length - 1).ends_with(',');
         if (is_led || has_comma)

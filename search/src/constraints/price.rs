@@ -57,6 +57,7 @@ const CURRENCY_NAMES: &[(&str, &[&str])] = &[
     ("EUR", &["€", "euro", "euros"]),
     ("GBP", &["£", "pound", "pounds", "pfund", "libras"]),
     ("JPY", &["¥", "￥", "円", "yen", "yenes"]),
+    ("BRL", &["R$", "r$", "reais"]),
     ("CHF", &["franken", "francs", "francos"]),
 ];
 
@@ -119,6 +120,9 @@ pub(super) fn parse_max_price(
     if dates::is_end_date(typed, at, habits) || typed.word(at) == "bis" && amount.ends_with('.') {
         return None;
     }
+    // The currency can also come first: "até R$ 50".
+    let is_currency_first = parse_currency(amount, currency).is_some();
+    let (amount, behind) = if is_currency_first { (behind, amount) } else { (amount, behind) };
     let said = parse_currency(behind, currency);
     Some((
         lead + 1 + usize::from(said.is_some()),

@@ -40,7 +40,7 @@ impl Tokens {
         for chunk in chunks {
             let length = text.len();
             if chunk.phrase.is_none() && !is_dotted_date(&chunk.raw) {
-                push_tokens(&chunk.raw, &mut text);
+                push_tokens(chunk.gloss.unwrap_or(chunk.raw.as_str()), &mut text);
             }
             if text.len() == length {
                 // Nothing matches this token, so no phrase continues across a quoted chunk or a date.

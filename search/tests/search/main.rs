@@ -6,6 +6,7 @@ mod any_text;
 mod catalog;
 mod conditions;
 mod everyday_queries;
+mod own_catalogs;
 mod persistence;
 mod places;
 mod queries;

@@ -76,7 +76,7 @@ test("a date is compared with the one before it in the same hall", async () => {
   await olga.page.goto(`/organizer/performances/${later.id}`);
   await olga.page.getByTestId("performance-analytics").click();
   const words = await olga.page.getByTestId("pace").locator("p").first().innerText();
-  assert.match(words, /^3 tickets sold\. .* had sold 2 by this point\.$/);
+  assert.match(words, /^3 tickets sold, after cancellations\. .* had sold 2 by this point\.$/);
   assert.deepEqual(olga.wrong, []);
 });
 

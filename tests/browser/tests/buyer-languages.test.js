@@ -147,14 +147,13 @@ for (const [language, total] of /** @type {const} */ ([["fr", /2\s080,00\s\$US/]
     await chooseCard(page);
     await inspect("checkout");
     assert.match(await page.getByTestId("pay").innerText(), total);
-    // The keyboard does not depend on the button's position below the gateway's frame.
-    await page.getByTestId("pay").press("Enter");
+    await page.getByTestId("pay").click();
     await page.locator("[data-testid=order-status][data-status=booked]").waitFor();
     await inspect("booking");
     for (const size of ["a4", "home", "receipt"]) {
       const pdf = await context.request.get(`${new URL(page.url()).pathname}/tickets.pdf?size=${size}`, { headers: { "accept-language": language } });
       const text = execFileSync("pdftotext", ["-", "-"], { input: await pdf.body() }).toString();
-      assert.match(text, /lundi 1 juin 2099|segunda-feira, 1 de junho de 2099/);
+      assert.match(text, /lundi 1er juin 2099|segunda-feira, 1 de junho de 2099/);
       read(`the ${size} ticket`, text);
     }
     await emailsTo(node.mail, email, 1);
@@ -165,7 +164,7 @@ for (const [language, total] of /** @type {const} */ ([["fr", /2\s080,00\s\$US/]
     await page.getByTestId("exchange-best").click();
     await chooseCard(page);
     await inspect("exchange-review");
-    await page.getByTestId("pay").press("Enter");
+    await page.getByTestId("pay").click();
     await page.getByTestId("exchange-credit").first().waitFor();
     await inspect("exchanged");
     await emailsTo(node.mail, email, 2);

@@ -131,15 +131,16 @@ test("after a change of date, the first number leads to the current ticket and i
   await buyer.locator(`a[href^="/bookings/${first.id}"]`).click();
   await buyer.locator(`[data-order="${current.id}"]`).getByTestId("qr").waitFor();
 
+  const { number } = await organizer("GET", `/v1/bookings/${current.id}`);
   await findAtTill(first.number);
   await shows(top(), "Exchanged");
   assert.deepEqual(await violations(till), []);
-  await press(top(), `Open ${current.number}`);
+  await press(top(), `Open ${number}`);
   await press(top(), "Refund or exchange");
   await press(till, "Refund $30.00 to the card");
   await press(top(), "Refund $30.00 to the card");
   await top().waitFor({ state: "detached" });
-  await findAtDesk(current.number);
+  await findAtDesk(number);
   await shows(desk.getByTestId("refund"), "$30.00");
 });
 

@@ -1,18 +1,20 @@
-/** Changing ticket types and promo codes at checkout on a phone, with and without JavaScript. */
+/** The checkout on a phone, with and without JavaScript: its choices, its Pay button, and keeping what was typed. */
 
 import assert from "node:assert/strict";
+import { readdirSync } from "node:fs";
 import { join } from "node:path";
 import { after, before, test } from "node:test";
 import { fileURLToPath } from "node:url";
 
 import { violations } from "../src/axe.js";
-import { newPerson, openBrowser } from "../src/browser.js";
+import { eventually, newPerson, openBrowser } from "../src/browser.js";
 import { putOnSale, putStandingOnSale, signedIn, startMarquee } from "../src/marquee.js";
 import { checkOut, chooseCard } from "../src/paying.js";
 
 /** @typedef {import("playwright-core").Page} Page */
 
 const SCREENSHOTS = fileURLToPath(new URL("../../output/checkout", import.meta.url));
+const LANGUAGES = readdirSync(new URL("../../../node/texts/languages", import.meta.url)).sort();
 const PHONE = { width: 390, height: 844 };
 
 /** @type {Awaited<ReturnType<typeof startMarquee>>} */
@@ -32,6 +34,8 @@ before(async () => {
     event_id: event, hall_id: hall, starts_at: "2099-06-01T15:00", currency: "USD", concessions: ["adult", "child"],
     prices: ["front", "rear"].flatMap((category) => [{ category, amount: 4000 }, { category, concession: "child", amount: 2000 }]),
     tax: { rate_percent: "19", included: true, rounding: "line" },
+    add_ons: [{ key: "program", name: "Program", amount: 500, max_per_order: 10 }], questions: [{ key: "diet", label: "Your diet" }],
+    donation: { name: "New roof", suggested_amounts: [200] },
   }));
   await organizer("POST", `/v1/events/${event}/promo-codes`, { code: "SPRING", percent_off: "25" });
 });
@@ -85,6 +89,112 @@ test("a type change and a code keep the hold, the buyer's details and the paymen
   assert.equal(await page.getByTestId("payment-form").getAttribute("data-amount"), "1500");
   await page.getByTestId("pay").filter({ hasText: "$15.00" }).click();
   await page.locator("[data-testid=order-status][data-status=booked]").waitFor();
+
+  // Other seats keep the code, the donation, the add-on and the consent.
+  await checkOut(page, performance, "pia@example.org", "Pia Payer");
+  await page.waitForLoadState();
+  await page.locator("[name=marketing_consent]").check();
+  await page.getByTestId("donation").getByText("$2.00").click();
+  await totalIs(page, "$42.00");
+  await page.getByTestId("add-on").fill("1");
+  await page.getByTestId("add-on").press("Enter");
+  await totalIs(page, "$47.00");
+  await page.getByText("Have a promo code?").click();
+  await page.getByTestId("code").fill("spring");
+  await page.getByTestId("code").press("Enter");
+  await totalIs(page, "$37.00");
+  await page.getByTestId("release").click();
+  await page.waitForURL("**/performances/**");
+  await checkOut(page, performance, "pia@example.org", "Pia Payer");
+  await totalIs(page, "$37.00");
+  assert.ok(await page.locator("[name=marketing_consent]").isChecked());
+  assert.deepEqual(wrong, []);
+  await context.close();
+});
+
+/**
+ * Scrolls to Pay and presses it at once. A locator's click would wait until the button has stopped moving.
+ * @param {Page} page
+ */
+async function tapPay(page) {
+  const { x, y } = await page.getByTestId("pay").evaluate((button) => {
+    button.scrollIntoView({ block: "center", behavior: "instant" });
+    const { left, top, width, height } = button.getBoundingClientRect();
+    return { x: left + width / 2, y: top + height / 2 };
+  });
+  await page.mouse.click(x, y, { delay: 100 });
+}
+
+test("in every language, a tap on Pay orders or shows why not, and the details last until the booking", async () => {
+  const { context, page, wrong } = await newPerson(browser, node.url, { viewport: PHONE });
+  await checkOut(page, performance, "tia@example.org", "Tia Tapper");
+  const checkout = page.url();
+  const pay = page.getByTestId("pay");
+  await page.getByLabel("Your diet").fill("Vegan");
+  await page.locator("details:has(#billing-address) summary").click();
+  await page.locator("#billing-address").fill("1 Quay Street");
+  await page.locator("[name=marketing_consent]").check();
+  const assertDetails = async (/** @type {string} */ step) => {
+    await page.locator("[data-testid=payment-form][data-ready=true]").waitFor();
+    const names = ["email", "name", "answer.diet", "billing_address"];
+    const values = await Promise.all(names.map((name) => page.locator(`[name="${name}"]`).inputValue()));
+    assert.deepEqual(values, ["tia@example.org", "Tia Tapper", "Vegan", "1 Quay Street"], step);
+    assert.ok(await page.locator("[name=marketing_consent]").isChecked(), step);
+  };
+
+  // Orders get no response, so one hold serves all languages.
+  let orders = 0;
+  const devTools = await context.newCDPSession(page);
+  await page.route(checkout, () => void orders++);
+  for (const [index, language] of LANGUAGES.entries()) {
+    await page.locator(`[name=lang][value=${language}]`).click();
+    await page.locator(`html[lang=${language}]`).waitFor();
+    await assertDetails(language);
+    const label = await pay.innerText();
+    await tapPay(page);
+    await eventually(`the order in ${language}`, async () => orders > index);
+    await devTools.send("Page.stopLoading");
+    await pay.filter({ hasText: label }).waitFor();
+
+    await page.getByTestId("add-on").fill(String(index + 1));
+    await tapPay(page);
+    await page.getByTestId("payment-problem").waitFor();
+    assert.notEqual(await pay.innerText(), label, language);
+    assert.equal(orders, index + 1, `a total that was not shown is ordered in ${language}`);
+  }
+  await page.unrouteAll({ behavior: "ignoreErrors" });
+
+  const shift = await pay.evaluate(async (button) => {
+    const painted = () => new Promise((resolve) => requestAnimationFrame(() => setTimeout(resolve)));
+    await painted();
+    const before = button.getBoundingClientRect().top;
+    document.querySelector("iframe").style.marginBottom = "80px";
+    await painted();
+    return button.getBoundingClientRect().top - before;
+  });
+  assert.ok(Math.abs(shift) < 2, `a taller payment form moves the button by ${shift} pixels`);
+
+  await page.goto(checkout);
+  await assertDetails("a new visit");
+  const codeBox = page.locator("#code-box summary");
+  await codeBox.click();
+  await page.getByTestId("code").fill("winter");
+  await page.getByTestId("code").press("Enter");
+  await page.getByTestId("code-fault").waitFor();
+  await codeBox.click();
+  await tapPay(page);
+  await page.locator("#code-box[open] #code:focus").waitFor();
+
+  // Clearing the code leaves the total as it is, so one tap pays.
+  await chooseCard(page, "card_declined");
+  await page.getByTestId("code").fill("");
+  await tapPay(page);
+  await page.locator("[data-testid=order-status][data-status=declined]").waitFor();
+  await page.getByTestId("next-step").click();
+  await assertDetails("a decline");
+  await tapPay(page);
+  await page.locator("[data-testid=order-status][data-status=booked]").waitFor();
+  await page.waitForFunction(() => !JSON.stringify({ ...sessionStorage, ...localStorage }).includes("Tapper"));
   assert.deepEqual(wrong, []);
   await context.close();
 });
@@ -109,7 +219,9 @@ test("without JavaScript, a link's code reaches the hold, and an unsaved change 
   await totalIs(page, "$45.00");
   await page.getByTestId("remove-code").click();
   await totalIs(page, "$60.00");
-  assert.equal(await page.getByLabel("Name").inputValue(), "Noa Script");
+  await page.getByRole("button", { name: "Deutsch" }).click();
+  await page.locator("html[lang=de]").waitFor();
+  assert.equal(await page.locator("[name=name]").inputValue(), "Noa Script");
   await context.close();
 });
 
@@ -135,7 +247,7 @@ test("standing room has steppers and one button, with and without JavaScript", a
     const button = await page.getByRole("button", { name: "Continue" }).boundingBox();
     assert.ok(button && button.y + button.height <= PHONE.height, "the button is on the first screen");
     await page.getByRole("button", { name: "Continue" }).click();
-    assert.match(await page.getByTestId("pay").innerText(), /\$60/);
+    await page.getByTestId("pay").filter({ hasText: "$60" }).waitFor();
     await page.waitForLoadState();
     await page.locator("[name=name]").fill("Ada");
     if (javaScriptEnabled) {
@@ -172,6 +284,13 @@ test("another ticket gets a name field, and the typed names stay", async () => {
   await page.getByLabel("One more").click();
   await names.nth(1).fill("Jo Berg");
   assert.equal(await names.first().inputValue(), "Ida Lund");
+  await page.getByTestId("release").click();
+  await page.locator("#ticket-form[data-ready]").waitFor();
+  await page.getByLabel("Quantity: Adult").fill("2");
+  await page.getByRole("button", { name: "Continue" }).click();
+  await page.getByTestId("pay").waitFor();
+  await page.waitForLoadState();
+  assert.deepEqual([await names.first().inputValue(), await names.last().inputValue()], ["Ida Lund", "Jo Berg"], "other tickets keep the names");
   await inspect(page, "names-checkout");
   await page.locator("[name=name]").fill("Ada");
   await page.locator("[name=email]").fill("ada@example.com");

@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 
 import { alignment, asRows, copies, distribution, mirrored, moved, rotated, straightened } from "../../../node/pages/assets/editor/arrange.js";
-import { addSection, removeCategory } from "../../../node/pages/assets/editor/changes.js";
+import { addCategory, addSection, changeCategory, removeCategory, temporaryKey } from "../../../node/pages/assets/editor/changes.js";
 import { check } from "../../../node/pages/assets/editor/checks.js";
 import { boundsOf } from "../../../node/pages/assets/editor/geometry.js";
 import { History } from "../../../node/pages/assets/editor/history.js";
@@ -15,6 +15,7 @@ import { paintSeats, priceRows, priceThings } from "../../../node/pages/assets/e
 import { fromDrawing } from "../../../node/pages/assets/editor/reading.js";
 import { corner, pulled } from "../../../node/pages/assets/editor/resize.js";
 import { layout } from "../../../node/pages/assets/editor/seats.js";
+import { chooseKeys, withStoredKeys } from "../../../node/pages/assets/editor/stored-keys.js";
 import { blockIn, tablesIn } from "../../../node/pages/assets/editor/suggest.js";
 import { toDrawing } from "../../../node/pages/assets/editor/writing.js";
 
@@ -276,4 +277,21 @@ test("a restricted view is painted whatever a seat is, outlives its price, and i
   doc = paintSeats(doc, new Map([[block.id, new Set(["0:1"])]]), "*gap");
   assert.deepEqual(flags(doc.things[0]), [0, 4, 0, 0, 0, 0, 0]);
   assert.equal(toDrawing(doc).drawing.sections[0].blocks[0].restricted_view, undefined);
+});
+
+test("new categories and areas get their keys from the names of their first save", () => {
+  let doc = addCategory(hall(), "Category", "#000000");
+  const { key } = doc.categories.at(-1);
+  doc = changeCategory(doc, key, { name: "Pit" });
+  doc = { ...doc, things: [thing("area", { section: "stalls", key: temporaryKey(), name: "Lawn", price: key })] };
+  const stored = (keys) => {
+    const [area] = withStoredKeys(toDrawing(doc).drawing, keys).sections[0].areas;
+    return [area.key, area.price_category];
+  };
+  const first = chooseKeys(doc, new Map(), []);
+  assert.deepEqual(stored(first), ["lawn", "pit"]);
+  assert.deepEqual(stored(chooseKeys(doc, new Map(), [{ key: "category", name: " PIT" }])), ["lawn", "category"]);
+  assert.deepEqual(stored(chooseKeys(doc, new Map(), [{ key: "gold", name: "Pit" }])), ["lawn", "pit"], "this hall uses that key");
+  assert.deepEqual(stored(chooseKeys(doc, new Map(), [{ key: "pit", name: "Box" }])), ["lawn", "pit-2"]);
+  assert.deepEqual(chooseKeys(changeCategory(doc, key, { name: "Box" }), first, []), first);
 });

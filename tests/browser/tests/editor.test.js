@@ -159,7 +159,7 @@ test("by keyboard alone a hall of 300 seats is drawn, saved and there", async ()
   assert.equal(rows, "ABCDEFGHJKLMNPQ");
   assert.equal(seats[0].name, "Parquet A 1");
   assert.deepEqual(seats.filter((seat) => seat.accessible).map((seat) => seat.name), ["Parquet Q 1", "Parquet Q 20"]);
-  assert.ok(seats.every((seat) => seat.price === "category" || seat.price === "premium"), seats[0].price);
+  assert.ok(seats.every((seat) => seat.price === "premium"), seats[0].price);
   assert.deepEqual(wrong, []);
   await context.close();
 });
@@ -305,6 +305,39 @@ test("the editor draws every seat where the server does, with the same number, p
   }
 });
 
+test("categories of two halls share a key only if they share a name, and a save lists the dates with the old seats", async () => {
+  const { page, wrong, context } = await atDesk();
+  const names = page.getByTestId("category-name");
+  const keysOf = async (hall) => (await organizer("GET", `/v1/halls/${hall}`)).price_categories.map(({ key }) => key);
+  const drawHall = async (name, categories) => {
+    await openNew(page);
+    await page.getByTestId("hall-name").fill(name);
+    for (const [nth, category] of categories.entries()) {
+      await page.getByTestId("add-category").click();
+      await names.nth(nth).fill(category);
+    }
+    await page.locator("summary", { hasText: "Quick add" }).click();
+    await page.getByTestId("add").click();
+    await admits(page, 200);
+    await page.getByTestId("save").click();
+    return saved(page);
+  };
+  const main = await drawHall("Main House", ["Royal box"]);
+  const event = await organizer("POST", "/v1/events", { kind: "theatre", title: "Hamlet" });
+  await organizer("POST", "/v1/performances", { event_id: event.id, hall_id: main, starts_at: "2099-05-01T19:30", currency: "USD", prices: [{ category: "royal-box", amount: 3600 }] });
+  await names.first().fill("Gallery");
+  await page.getByTestId("save").click();
+  await saved(page, 2);
+  await page.getByTestId("outdated-show").click();
+  await page.locator("[data-testid=outdated-change]:focus").waitFor();
+  assert.deepEqual(await keysOf(main), ["royal-box"]);
+
+  const studio = await drawHall("Studio", ["Restricted view", "gallery", "Royal box"]);
+  assert.deepEqual(await keysOf(studio), ["restricted-view", "royal-box", "royal-box-2"]);
+  assert.deepEqual(wrong, []);
+  await context.close();
+});
+
 test("when somebody else saves meanwhile, it is said, and nothing of either is lost", async () => {
   const seat_map = { price_categories: [{ key: "a", name: "A", color: "#3366cc" }], sections: [{ key: "s", name: "Stalls", price_category: "a", blocks: [{ rows: "A-C", seats: 10, at: [0, 0] }] }] };
   const hall = await organizer("POST", `/v1/venues/${venue.id}/halls`, { name: "Contested", seat_map });
@@ -312,6 +345,7 @@ test("when somebody else saves meanwhile, it is said, and nothing of either is l
   await openEditor(page, `/organizer/halls/${hall.id}`);
   await things(page, "block").click();
   await page.getByTestId("field-rows").fill("5");
+  await page.getByTestId("selection-count").getByText(`${5 * seat_map.sections[0].blocks[0].seats} seats`).waitFor();
   seat_map.sections[0].blocks[0].seats = 7;
   await organizer("PUT", `/v1/halls/${hall.id}/seat-map`, seat_map, { "if-match": `"${hall.version}"` });
 

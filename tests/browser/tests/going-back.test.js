@@ -238,6 +238,22 @@ test("dates: one, many, changed, moved and called off", async () => {
     path: `${performance}/edit`, save: "offer-form-save", first: { "price-0-0": "30" }, second: { "price-1-0": "20" },
   });
 
+  // A rejected form is opened again after another tab has changed a different price.
+  await page.goto(`${performance}/edit`);
+  await type(page, { "price-0-0": "2.505" });
+  await send(page, "offer-form-save");
+  await page.getByTestId("faults").waitFor();
+  await page.waitForLoadState();
+  const colleague = await context.newPage();
+  await colleague.goto(`${performance}/edit`);
+  await type(colleague, { "price-1-0": "18" });
+  await send(colleague, "offer-form-save");
+  await colleague.close();
+  await page.reload();
+  await page.getByTestId("input-restored").waitFor();
+  await has(page, { "price-0-0": "2.505" }, "the changed field is restored");
+  assert.equal(Number(await field(page, "price-1-0").inputValue()), 18, "the other field has the saved price");
+
   // A series: its preview is loaded again, and it is made once.
   await page.goto(`${event}/series`);
   const series = { from: "2099-07-01", until: "2099-07-31", "times[]": "19:30", "price-0-0": "25", "price-1-0": "15" };
@@ -260,7 +276,7 @@ test("dates: one, many, changed, moved and called off", async () => {
   await page.getByTestId("preview-count").waitFor();
   assert.equal((await dates("2099-07")).length, 5, "the series is made once");
 
-  // Moved: gone back from and sent again, it stays where it is.
+  // Moved: gone back from and reloaded, it is not offered again.
   await page.goto(`${performance}/reschedule`);
   await page.locator("[name=starts_at]").first().fill("2099-06-03T20:00");
   await page.getByTestId("reschedule-see").click();
@@ -269,8 +285,8 @@ test("dates: one, many, changed, moved and called off", async () => {
   await page.getByTestId("reschedule-confirm").dblclick();
   await page.getByTestId("told").waitFor();
   await page.goBack();
-  await page.getByTestId("reschedule-confirm").click();
-  await page.getByTestId("told").waitFor();
+  await page.reload();
+  await page.getByText("already has these times").first().waitFor();
   assert.equal((await dates("2099-06-03T20:00")).length, 1);
 
   // Called off, in a tab that does not know that it was moved; whoever comes back is told.

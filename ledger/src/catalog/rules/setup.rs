@@ -216,6 +216,9 @@ impl LedgerEntry<'_> {
                 self.free_hold(id, &hold)?;
             }
         }
+        if self.level >= levels::RESERVATION_NOTICES && self.has_payment_links(performance)? {
+            self.add_task(OutboxTask::NotifyReservations { performance })?;
+        }
         let task =
             self.has_orders(performance)?.then(|| self.add_task(OutboxTask::CancelOrders { performance }));
         offer.status = PerformanceStatus::Cancelled;
@@ -229,6 +232,15 @@ impl LedgerEntry<'_> {
         self.inventory_mut(performance)?.set_performance(offer);
         self.enqueue_webhook_event(SellerEvent::CalledOff(performance))?;
         Ok(Outcome::Done)
+    }
+
+    fn has_payment_links(&self, performance: PerformanceId) -> Result<bool, FatalError> {
+        for (id, hold) in self.performance_holds(performance)? {
+            if self.load_payment_link(id, &hold)?.is_some() {
+                return Ok(true);
+            }
+        }
+        Ok(false)
     }
 
     pub(crate) fn kill_seats(

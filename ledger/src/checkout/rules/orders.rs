@@ -321,6 +321,7 @@ impl LedgerEntry<'_> {
                 | OutboxTask::Notify { .. }
                 | OutboxTask::Announce { .. }
                 | OutboxTask::AnnounceVenueChange { .. }
+                | OutboxTask::NotifyReservations { .. }
                 | OutboxTask::ForgetRecipient { .. }
                 | OutboxTask::Report { .. } => {
                     if self.memory.sells_venue(task.partition()) {

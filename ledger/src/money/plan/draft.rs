@@ -186,6 +186,7 @@ impl<'c> Draft<'c> {
         let at_ms = context.now_ms;
         let purchase = &state.purchase;
         let mut transactions = Vec::new();
+        let mut credits = Vec::new();
         let mut changed = Vec::new();
         for (index, (order, change)) in state.orders.iter_mut().zip(changes).enumerate() {
             let blank = |cause, actor: &Actor| Transaction {
@@ -227,7 +228,15 @@ impl<'c> Draft<'c> {
             transaction.platform_fee = order.withheld_platform_fee() - change.platform_fee_before;
             let has_content = !transaction.charges.is_empty() || transaction.has_amounts();
             changed.extend((has_content || change.is_edited).then_some((index, change.was_blocked)));
+            if has_content && transaction.balances.shared != change.exchange_credit {
+                credits.push((transactions.len(), change.exchange_credit));
+            }
             transactions.extend(has_content.then_some(transaction));
+        }
+        for (position, exchange_credit) in credits {
+            let mut transaction = transactions[position].clone();
+            context.steps.trace_shared_return(&mut transaction, exchange_credit, &transactions);
+            transactions[position] = transaction;
         }
         share_payment_status(&mut state.orders, &mut changed);
         debug_assert_eq!(transactions.iter().map(|transaction| transaction.balances.shared).sum::<i64>(), 0);

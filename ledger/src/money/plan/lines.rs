@@ -205,6 +205,9 @@ impl Draft<'_> {
     /// Returns the amount by which the charges fall, without the value of those visits.
     pub(super) fn reverse(&mut self, lines: &[LineId], retained: &[i64]) -> i64 {
         let mut released = -self.return_visits(lines);
+        let steps = self.context.steps;
+        let has_tickets =
+            lines.iter().any(|id| matches!(self.line(*id).item, Item::Ticket | Item::StoredValue));
         for (id, retained) in lines.iter().zip(retained) {
             let line = *self.line(*id);
             let retained = if self.pass_payment(*id).is_some() {
@@ -212,6 +215,7 @@ impl Draft<'_> {
             } else {
                 *retained
             };
+            steps.record_separate_refund(self.line_mut(*id), has_tickets);
             self.set_sold(*id, false);
             self.add_reduction(*id, -line.reduced);
             self.add_retained(*id, line.open().part(retained));

@@ -8,6 +8,7 @@ use crate::apply::{CommandResult, LedgerEntry};
 use crate::change::{OrderNotice, OutboxTask};
 use crate::checkout::rules::orders::check_buyer;
 use crate::command::{BuyerChange, Outcome};
+use crate::customers::identity::is_same_text;
 use crate::money::Initiator;
 use crate::orders::buyer_change::BuyerChangeKind;
 use crate::orders::history::{Actor, MAX_BUYER_CHANGES, OrderAction};
@@ -100,9 +101,12 @@ impl LedgerEntry<'_> {
         if effects.deletes_contact {
             self.clear_contact(order.id)?;
         }
+        let is_own = |index: usize| order.tickets.get(index).is_some_and(|own| own.transferred.is_none());
         if effects.deletes_names {
-            let is_own = |index: usize| order.tickets.get(index).is_some_and(|own| own.transferred.is_none());
             self.remove_names(&order, &|index, _name| is_own(index))?;
+        } else if change.kind.is_some() && !buyer.name.is_empty() && buyer.name != order.buyer.name {
+            let is_buyers = |index: usize, name: &str| is_own(index) && is_same_text(name, &order.buyer.name);
+            self.replace_names(&order, &is_buyers, &buyer.name)?;
         }
         if effects.replaces_card_codes {
             self.rotate_card_codes(&order, by.map_or(Initiator::Buyer, Initiator::Account))?;

@@ -1,13 +1,16 @@
 //! The names on tickets in exchanges, restores and retention.
 
-use marquee_ledger::command::{BuyerChange, Secret};
+use marquee_ledger::catalog::terms::Terms;
+use marquee_ledger::command::{AreaRequest, BuyerChange, HoldRequest, Secret, Selection};
+use marquee_ledger::exchanges::ExchangeRequest;
+use marquee_ledger::orders::buyer_change::BuyerChangeKind;
 use marquee_ledger::privacy::erasure::{Erasure, ErasureScope};
 use marquee_ledger::tickets::attendees::{NameChange, NamingRefusal};
-use marquee_ledger::{AccountId, Command, OrderId, Refusal, levels};
+use marquee_ledger::{AccountId, Command, OrderId, Outcome, PerformanceId, Refusal, levels};
 
 use super::discarded::histories;
-use super::{LATER, Theater, request, request_one};
-use crate::fixture::{PERFORMANCE, VENUE};
+use super::{LATER, Theater, exchange_rules, request, request_one, terms_with};
+use crate::fixture::{self, HALL, PERFORMANCE, VENUE};
 
 impl Theater {
     fn rename(&mut self, order: OrderId, names: &[&str]) -> Result<(), Refusal> {
@@ -58,6 +61,53 @@ fn names_survive_a_corrected_email_address_but_not_a_handover() {
         theater.apply(Command::ChangeBuyer(change)).unwrap();
         assert_eq!(theater.names(order), expected);
     }
+}
+
+#[test]
+fn an_exchange_keeps_the_order_of_standing_tickets() {
+    let mut theater = Theater::new();
+    theater.0.level = levels::TRACEABLE_EXCHANGES;
+    let layout = fixture::parse_layout(".. ,, area:9");
+    theater.apply(Command::DefineLayout { hall: HALL, version: 2, layout }).unwrap();
+    let standing = Terms { layout_version: 2, ..terms_with(exchange_rules()) };
+    let mut reversed = standing.clone();
+    reversed.concessions.reverse();
+    let first = theater.open_third(standing);
+    let second = PerformanceId::from_parts(2, VENUE, 21);
+    theater.apply(Command::OpenPerformance { performance: second, terms: reversed }).unwrap();
+    let both_types = |name, performance| {
+        let areas = [0, 1].map(|concession| AreaRequest { area: 0, concession, quantity: 1 });
+        HoldRequest { performance, ..fixture::hold_request(name, Selection::Areas(areas.into())) }
+    };
+
+    let buyer = fixture::guest_buyer("ann");
+    let bought = theater.apply(Command::Buy {
+        hold: both_types("ann", first),
+        buyer,
+        payment: fixture::sandbox_payment(),
+    });
+    let Ok(Outcome::Ordered { order, .. }) = bought else { panic!("{bought:?}") };
+    theater.capture(order);
+    theater.rename(order, &["Ida", "Jo"]).unwrap();
+    let new =
+        theater.exchange(ExchangeRequest { hold: both_types("swap", second), ..request(order, second, &[]) });
+    assert_eq!(theater.names(new), ["Ida", "Jo"]);
+    assert_eq!(theater.order(new).tickets[0].place.concession, 1, "Ida still has an adult's ticket");
+}
+
+#[test]
+fn a_corrected_name_reaches_the_buyers_own_ticket() {
+    let mut theater = Theater::new();
+    theater.0.level = levels::HANDOVERS;
+    let order = theater.buy(&[0, 1]);
+    let mut buyer = theater.order(order).buyer;
+    theater.rename(order, &[&buyer.name, "Jo"]).unwrap();
+    "Ann Lee".clone_into(&mut buyer.name);
+    let kind = Some(BuyerChangeKind::CORRECTION);
+    let change =
+        BuyerChange { order, buyer, secret: Secret(8), reason: String::new(), by: Some(AccountId(1)), kind };
+    theater.apply(Command::ChangeBuyer(change)).unwrap();
+    assert_eq!(theater.names(order), ["Ann Lee", "Jo"]);
 }
 
 #[test]

@@ -1,5 +1,9 @@
 //! Refunds that the gateway must be able to pay, and those that cross an exchange, at feature level 15.
 
+use std::collections::BTreeMap;
+use std::ops::ControlFlow;
+
+use marquee_ledger::accounting::{JournalSelection, Method};
 use marquee_ledger::catalog::terms::Terms;
 use marquee_ledger::change::OutboxTask;
 use marquee_ledger::command::CancellingParty::{Buyer, Seller};
@@ -15,7 +19,7 @@ use marquee_ledger::{AccountId, Command, OrderId, Refusal, levels};
 
 use super::prices::fee;
 use super::{SUPPORT, Theater, exchange_rules, request, request_one, terms_with};
-use crate::fixture::{PERFORMANCE, sandbox_payment};
+use crate::fixture::{PERFORMANCE, VENUE, sandbox_payment};
 
 fn in_dinars() -> Terms {
     Terms { currency: "KWD".parse().unwrap(), ..terms_with(exchange_rules()) }
@@ -255,4 +259,26 @@ fn the_lost_retry_of_a_refund_that_failed_late_is_not_owed_again() {
     theater.apply(Command::RecoverRefunds { order, intent: format!("pi-{order}"), refunds }).unwrap();
     theater.apply(settle(Err("account closed".to_owned()))).unwrap();
     assert_eq!((theater.order(order).debts().len(), open_amounts(&theater, order)), (0, vec![0, 1_000]));
+}
+
+#[test]
+fn a_refund_after_an_exchange_lowers_the_revenue_of_the_method_that_paid() {
+    let mut theater = Theater::new();
+    theater.0.level = levels::TRACEABLE_EXCHANGES;
+    let first = theater.buy(&[10, 11]);
+    let moved = theater.exchange(request(first, PERFORMANCE, &[12, 13]));
+    theater.cancel(moved, &[0], Seller);
+    theater.exchange(request_one(moved, 1, PERFORMANCE, 0));
+
+    let mut revenue = BTreeMap::<Method, i64>::new();
+    let scanned = theater.0.read(|reader| {
+        reader.scan_journal_rows(VENUE, &JournalSelection::Numbers(1..=u64::MAX), 0, |_number, row| {
+            for (method, _rate, amount) in row.revenue() {
+                *revenue.entry(method).or_default() += amount.gross();
+            }
+            ControlFlow::Continue(())
+        })
+    });
+    assert_eq!(scanned.unwrap(), None);
+    assert_eq!(revenue, BTreeMap::from([(Method::Gateway, 1_000), (Method::Credit, 0)]));
 }

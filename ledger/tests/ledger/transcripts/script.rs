@@ -456,6 +456,7 @@ impl TranscriptRunner {
                 format!("{number} write to all: moved from {}", (from_ms - START_MS) / 1_000)
             }
             OutboxTask::AnnounceVenueChange { .. } => format!("{number} write to all: venue changed"),
+            OutboxTask::NotifyReservations { .. } => format!("{number} notify reservations"),
             OutboxTask::ForgetRecipient { email, .. } => format!("{number} forget {email}"),
             OutboxTask::CancelOrders { .. } => format!("{number} cancel orders"),
             OutboxTask::Report { report, .. } => match report {

@@ -24,7 +24,7 @@ use marquee_services::box_office::reservations::{
 };
 use marquee_services::box_office::seating::Seating;
 use marquee_services::box_office::staff_access::NAME_CHARS_MAX;
-use marquee_services::box_office::staff_orders::{StaffOrder, door_answers, shown_number};
+use marquee_services::box_office::staff_orders::{StaffOrder, door_answers};
 use marquee_services::box_office::staff_search::{SearchCursors, StaffSearch, StaffSearchResults};
 use marquee_services::box_office::{reservations, staff_search};
 use marquee_services::door::scanning;
@@ -63,7 +63,7 @@ pub(super) fn router(app: &App) -> Routes {
 pub(super) struct OfficeBooking {
     #[schema(value_type = String)]
     id: OrderId,
-    /// The short booking number.
+    /// The short booking number on the tickets, which the bookings of a purchase share.
     number: String,
     #[schema(value_type = String)]
     performance_id: PerformanceId,
@@ -359,7 +359,7 @@ impl OfficeBooking {
             .map(|product| product.name.clone());
         let booking = Self {
             id: order.id,
-            number: shown_number(order).to_string(),
+            number: found.number.to_string(),
             performance_id: order.performance,
             card_product,
             name: order.buyer.name.clone(),

@@ -158,6 +158,7 @@ impl RepetitionForm {
             weekdays: if self.weekdays.is_empty() { all_days.to_vec() } else { self.weekdays.clone() },
             times: self.times.join(", "),
             except: self.except.join(", "),
+            except_ranges: String::new(),
         };
         let zone = app.replica.catalog_cache().read().time_zone(model.venue);
         let Some(RepetitionInterval { first_time, last_time, every_minutes }) = &self.interval else {

@@ -224,7 +224,11 @@ async fn list_renewals(
     let mut dates = offer.dates.iter().chain(&offer.package.definition.performances);
     let date = dates.find_map(|date| context.selling().performance_or_draft(*date));
     let prefix = date.map(|date| SeatIdPrefix::new(date.hall, date.seat_map_version));
-    let items = renewals.into_iter().take(page.limit).map(|renewal| RenewalBody::new(renewal, prefix));
+    let prices = packages::RenewalPrices::load(context.selling(), &offer)?;
+    let items = renewals
+        .into_iter()
+        .take(page.limit)
+        .map(|renewal| RenewalBody::with_prices(renewal, prefix, &prices));
     Ok(axum::Json(PagedList::new(items.collect(), last)))
 }
 

@@ -528,7 +528,7 @@ impl CsvParser<'_> {
         if text.is_empty() {
             return None;
         }
-        let number = numbers::parse_integer(text, name);
+        let number = numbers::parse_integer_cell(text, name);
         if number.is_none() {
             wrong.push((name, format!("{} is not a whole number", QuotedText(text))));
         }

@@ -4,33 +4,36 @@ use jiff::civil::Date;
 
 use super::{DayMonthOrder, ParseDateTimeError, excerpt};
 
-/// Month names in English, German and Spanish, starting with January.
+/// Month names in English, German, Spanish, French and Portuguese, starting with January.
 const MONTHS: [&str; 12] = [
-    "january jan januar jänner jän enero ene",
-    "february feb februar febr febrero",
-    "march mar märz mär mrz maerz marzo",
-    "april apr abril abr",
-    "may mai mayo",
-    "june jun juni junio",
-    "july jul juli julio",
-    "august aug agosto ago",
-    "september sep sept septiembre setiembre",
-    "october oct oktober okt octubre",
-    "november nov noviembre",
-    "december dec dezember dez diciembre dic",
+    "january jan januar jänner jän enero ene janvier janv janeiro",
+    "february feb februar febr febrero février fevrier févr fevr fév fev fevereiro",
+    "march mar märz mär mrz maerz marzo mars março marco",
+    "april apr abril abr avril avr",
+    "may mai mayo maio",
+    "june jun juni junio juin junho",
+    "july jul juli julio juillet juil julho",
+    "august aug agosto ago août aout",
+    "september sep sept septiembre setiembre septembre setembro set",
+    "october oct oktober okt octubre octobre outubro out",
+    "november nov noviembre novembre novembro",
+    "december dec dezember dez diciembre dic décembre decembre déc dezembro",
 ];
 /// Weekday names, starting with Monday.
 const WEEKDAYS: [&str; 7] = [
-    "monday mon montag mo lunes lun",
-    "tuesday tue tues dienstag di martes mar",
-    "wednesday wed mittwoch mi miércoles miercoles mié mie",
-    "thursday thu thur thurs donnerstag do jueves jue",
-    "friday fri freitag fr viernes vie",
-    "saturday sat samstag sonnabend sa sábado sabado sáb sab",
-    "sunday sun sonntag so domingo dom",
+    "monday mon montag mo lunes lun lundi segunda seg",
+    "tuesday tue tues dienstag di martes mar mardi terça terca ter",
+    "wednesday wed mittwoch mi miércoles miercoles mié mie mercredi mer quarta qua",
+    "thursday thu thur thurs donnerstag do jueves jue jeudi jeu quinta qui",
+    "friday fri freitag fr viernes vie vendredi ven sexta sex",
+    "saturday sat samstag sonnabend sa sábado sabado sáb sab samedi sam",
+    "sunday sun sonntag so domingo dom dimanche dim",
 ];
+/// The optional end of a Portuguese weekday, as in `sexta-feira`.
+const WEEKDAY_SUFFIX: &str = "-feira";
 /// Filler words that are ignored between the parts of a date.
-const FILLER_WORDS: [&str; 12] = [",", "st", "nd", "rd", "th", "the", "of", "den", "de", "del", "el", "º"];
+const FILLER_WORDS: [&str; 14] =
+    [",", "st", "nd", "rd", "th", "the", "of", "den", "de", "del", "el", "º", "le", "er"];
 /// Maximum number of tokens in a date: a weekday, three numbers and two separators.
 const TOKENS_MAX: usize = 6;
 
@@ -117,7 +120,7 @@ impl<'t> ParsedDate<'t> {
 
 /// Parses a weekday name to the number of days after Monday.
 pub(super) fn parse_weekday_index(word: &str) -> Option<i8> {
-    find_name_index(&WEEKDAYS, word)
+    find_name_index(&WEEKDAYS, word.strip_suffix(WEEKDAY_SUFFIX).unwrap_or(word))
 }
 
 fn find_name_index(names: &[&str], word: &str) -> Option<i8> {
@@ -140,6 +143,7 @@ fn tokenize(text: &str) -> Vec<(&str, usize)> {
         if !FILLER_WORDS.iter().any(|filler| filler.eq_ignore_ascii_case(word)) {
             tokens.push((word, text.len() - after.len()));
         }
+        let after = after.strip_prefix(WEEKDAY_SUFFIX).unwrap_or(after);
         // The period after an abbreviation is not a separator.
         rest = after.strip_prefix('.').filter(|_rest| first.is_alphabetic()).unwrap_or(after).trim_start();
     }

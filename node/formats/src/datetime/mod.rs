@@ -10,6 +10,8 @@
 mod dates;
 mod time_of_day;
 
+use std::ops::RangeInclusive;
+
 use jiff::Timestamp;
 use jiff::civil::{Date, DateTime, Time, Weekday};
 use jiff::tz::TimeZone;
@@ -24,7 +26,9 @@ use self::time_of_day::{ClockConvention, ParsedTime};
 const LIST_SEPARATORS: [char; 5] = [',', ';', ' ', '、', '&'];
 const LIST_CONJUNCTIONS: [&str; 3] = ["and", "und", "y"];
 /// Words allowed between a date and its time.
-const WORDS_BEFORE_TIME: [&str; 10] = ["", "t", "at", "um", "ab", "a las", "a la", "@", "-", "·"];
+const WORDS_BEFORE_TIME: [&str; 12] = ["", "t", "at", "um", "ab", "a las", "a la", "à", "às", "@", "-", "·"];
+/// Signs and words between the first and the last date of a range.
+const RANGE_SEPARATORS: [&str; 9] = ["-", "..", "to ", "through ", "until ", "bis ", "a ", "al ", "hasta "];
 /// Maximum number of input characters quoted in an error message.
 const EXCERPT_CHARS_MAX: usize = 60;
 /// Countries that write the month first.
@@ -102,6 +106,9 @@ pub enum ParseDateTimeError {
     /// A time range such as `19:30-21:30`. ISO 8601 would misread its end as a UTC offset.
     #[error("{0} reads as two times: write only the first")]
     Span(String),
+    /// The last date of a range precedes the first.
+    #[error("{0} ends before it begins")]
+    BackwardRange(String),
     /// A spreadsheet's serial date. It counts days since either 1900 or 1904, and the file does not specify
     /// which.
     #[error("{0} is a spreadsheet's number for a day: format the column as dates, and save it again")]
@@ -242,10 +249,16 @@ pub fn parse_time(text: &str) -> Result<Time, ParseDateTimeError> {
     ParsedTime::parse(&text).ok_or_else(|| ParseDateTimeError::NoTime(excerpt(&text)))?.resolve(false)
 }
 
-/// Parses a list of dates.
+/// Parses a list of dates and ranges, such as `2027-12-24 – 2027-12-26`. A date is a range of one day.
 #[must_use]
-pub fn parse_dates(text: &str, order: Option<DayMonthOrder>) -> Vec<Result<Date, ParseDateTimeError>> {
-    split_date_list(&normalize_to_ascii(text)).into_iter().map(|item| parse_date(item, order)).collect()
+pub fn parse_date_ranges(text: &str) -> Vec<Result<RangeInclusive<Date>, ParseDateTimeError>> {
+    split_date_list(&normalize_to_ascii(text)).into_iter().map(parse_date_range).collect()
+}
+
+fn parse_date_range(text: &str) -> Result<RangeInclusive<Date>, ParseDateTimeError> {
+    let (first, last) = split_date_range(text).unwrap_or((text, text));
+    let range = parse_date(first, None)?..=parse_date(last, None)?;
+    if range.is_empty() { Err(ParseDateTimeError::BackwardRange(excerpt(text))) } else { Ok(range) }
 }
 
 /// Parses a list of times.
@@ -274,14 +287,14 @@ pub fn normalize_date(text: &str, order: Option<DayMonthOrder>) -> String {
     parse_date(text, order).map_or_else(|_unclear| text.trim().to_owned(), |day| day.to_string())
 }
 
-/// Normalizes a list of dates and joins them with commas.
+/// Normalizes a list of dates and ranges, and joins them with commas.
 #[must_use]
 pub fn normalize_dates(text: &str, order: Option<DayMonthOrder>) -> String {
-    split_date_list(&normalize_to_ascii(text))
-        .into_iter()
-        .map(|item| normalize_date(item, order))
-        .collect::<Vec<_>>()
-        .join(", ")
+    let normalize = |item: &str| match split_date_range(item) {
+        Some((first, last)) => format!("{} – {}", normalize_date(first, order), normalize_date(last, order)),
+        None => normalize_date(item, order),
+    };
+    split_date_list(&normalize_to_ascii(text)).into_iter().map(normalize).collect::<Vec<_>>().join(", ")
 }
 
 /// Normalizes a list of times: `3 PM, 7:30 PM` becomes `15:00, 19:30`.
@@ -396,15 +409,25 @@ fn invalid_date_error(text: &str) -> ParseDateTimeError {
     }
 }
 
-/// Splits a list of dates. A valid date may contain commas and spaces. Any other item ends at the next
+/// Splits a text that starts with a range into the first date, and the text from the last date on.
+fn split_date_range(text: &str) -> Option<(&str, &str)> {
+    let (first, rest) = ParsedDate::parse_leading(text)?;
+    let rest = rest.trim_start();
+    let last = RANGE_SEPARATORS.into_iter().find_map(|separator| rest.strip_prefix(separator))?.trim_start();
+    ParsedDate::parse_leading(last).is_some().then_some((first.text, last))
+}
+
+/// Splits a list of dates and ranges. A valid one may contain commas and spaces. Any other item ends at the next
 /// separator.
 fn split_date_list(text: &str) -> Vec<&str> {
     let mut items = Vec::new();
     let mut rest = text.trim_start_matches(LIST_SEPARATORS);
     while !rest.is_empty() {
-        let day = ParsedDate::parse_leading(rest).map_or(0, |(day, _after)| day.text.len());
+        let last = split_date_range(rest).map_or(rest, |(_first, last)| last);
+        let day = ParsedDate::parse_leading(last).map_or(0, |(day, _after)| day.text.len());
+        let end = rest.len() - last.len() + day;
         let (item, after) =
-            rest.split_at(rest[day..].find(LIST_SEPARATORS).map_or(rest.len(), |at| day + at));
+            rest.split_at(rest[end..].find(LIST_SEPARATORS).map_or(rest.len(), |at| end + at));
         if !LIST_CONJUNCTIONS.contains(&item) {
             items.push(item);
         }

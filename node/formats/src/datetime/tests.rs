@@ -15,6 +15,10 @@ fn common_formats_are_normalized() {
         ("2027-02-06 7:30 PM", None, "2027-02-06T19:30"),
         ("2027/02/06 19:30:15", None, "2027-02-06T19:30:15"),
         ("06.02.2027", None, "2027-02-06"),
+        ("12 février 2027 20 h", None, "2027-02-12T20:00"),
+        ("le 1er août 2027 à 20 heures", None, "2027-08-01T20:00"),
+        ("ven. 12 févr. 2027, 20 h 30", None, "2027-02-12T20:30"),
+        ("sexta-feira, 12 de fevereiro de 2027 às 20h", None, "2027-02-12T20:00"),
     ] {
         assert_eq!(normalize_date_time(text, order), read, "{text}");
     }
@@ -140,6 +144,11 @@ fn errors_explain_the_ambiguity() {
 fn lists_split_between_items_only() {
     let listed = normalize_dates("Dec 24, 2027, 25. Dezember 2027 und 2027-12-26\n1/2/2028; xmas", None);
     assert_eq!(listed, "2027-12-24, 2027-12-25, 2027-12-26, 1/2/2028, xmas");
+    let ranges = "Dec 24, 2027 to Dec 26, 2027, 30.12.2027-2.1.2028; 3/1/2028 – 3/4/2028 2028-05-01";
+    assert_eq!(
+        normalize_dates(ranges, Some(DayMonthOrder::MonthFirst)),
+        "2027-12-24 – 2027-12-26, 2027-12-30 – 2028-01-02, 2028-03-01 – 2028-03-04, 2028-05-01"
+    );
     assert_eq!(normalize_times("9 Uhr und 19.30 Uhr / noon、２１：００"), "09:00, 19:30, 12:00, 21:00");
 }
 

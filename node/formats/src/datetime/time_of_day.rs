@@ -8,7 +8,7 @@ use super::{ParseDateTimeError, excerpt};
 /// the end of a time range.
 const NEGATIVE_OFFSET_HOURS_MAX: u8 = 12;
 /// Suffixes allowed after the digits, without spaces and periods, and the clock that each implies.
-const SUFFIXES: [(&str, ClockConvention); 13] = [
+const SUFFIXES: [(&str, ClockConvention); 14] = [
     ("", ClockConvention::Unsaid),
     ("am", ClockConvention::Morning),
     ("a", ClockConvention::Morning),
@@ -19,6 +19,7 @@ const SUFFIXES: [(&str, ClockConvention); 13] = [
     ("hs", ClockConvention::WholeDay),
     ("hrs", ClockConvention::WholeDay),
     ("horas", ClockConvention::WholeDay),
+    ("heures", ClockConvention::WholeDay),
     ("時", ClockConvention::WholeDay),
     ("分", ClockConvention::WholeDay),
     ("noon", ClockConvention::Afternoon),

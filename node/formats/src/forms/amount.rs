@@ -53,8 +53,8 @@ pub enum ParseAmountError {
 }
 
 /// Parses an amount into minor units. The currency's symbol or code may precede or follow the number, and the
-/// decimal separator is a point or a comma. Thousands separators are accepted where unambiguous: `1,234.50`,
-/// `1.234,50`, `1 234,50`, and `1.234` only in a currency without a minor unit.
+/// decimal separator is a point, a comma or the currency, as in `10€50`. Thousands separators are accepted where
+/// unambiguous: `1,234.50`, `1.234,50`, `1 234,50`, and `1.234` only in a currency without a minor unit.
 ///
 /// # Errors
 /// Fails if the text is not a valid amount in `currency`.
@@ -114,7 +114,8 @@ pub fn parse_amount_with_code(text: &str, code: &str) -> Result<i64, ParseAmount
 
 fn parse_unsigned(text: &str, code: &str) -> Result<i64, ParseAmountError> {
     let digits = decimal_places(code);
-    let text = strip_currency(text, code)?;
+    let reordered = move_currency_to_end(text, digits);
+    let text = strip_currency(reordered.as_deref().unwrap_or(text), code)?;
     // `25,-` means 25 with no cents.
     let text =
         [",-", ".-", ",--", ".--"].into_iter().find_map(|dash| text.strip_suffix(dash)).unwrap_or(text);
@@ -140,6 +141,18 @@ fn parse_unsigned(text: &str, code: &str) -> Result<i64, ParseAmountError> {
     }
     let minor = format!("{whole}{part:0<width$}", width = digits as usize);
     minor.parse().map_err(|_overflow| ParseAmountError::TooMuch)
+}
+
+/// Rewrites an amount whose currency takes the place of the decimal separator: `10€50` becomes `10.50 €`.
+fn move_currency_to_end(text: &str, digits: u32) -> Option<String> {
+    let start = text.trim_end_matches(|letter: char| letter.is_ascii_digit());
+    let part = &text[start.len()..];
+    let currency = start.trim_start_matches(|letter: char| letter.is_ascii_digit() || letter == ' ');
+    let whole = start[..start.len() - currency.len()].trim_end();
+    let is_word =
+        currency.starts_with(|first: char| first.is_alphabetic() || CURRENCY_SYMBOLS.contains(&first));
+    (is_word && !whole.is_empty() && digits > 0 && part.len() == digits as usize)
+        .then(|| format!("{whole}.{part} {}", currency.trim_end()))
 }
 
 /// Strips the currency's code, symbol or name from both sides of an uppercase amount: `$25 USD`.
@@ -229,6 +242,8 @@ mod tests {
             ("US$ 25.50", "USD", 2_550),
             ("45,50 €", "EUR", 4_550),
             ("25 EUR", "EUR", 2_500),
+            ("10€50", "EUR", 1_050),
+            ("1 200 euros 05", "EUR", 120_005),
             ("$15000", "CLP", 15_000),
             ("1,234.50", "USD", 123_450),
             ("1.234,50", "EUR", 123_450),
@@ -256,6 +271,9 @@ mod tests {
             ("12,34.50", "USD", ParseAmountError::NoNumber),
             ("1,2345,678", "USD", ParseAmountError::NoNumber),
             ("20€, 16€", "EUR", ParseAmountError::NoNumber),
+            ("10€5", "EUR", ParseAmountError::NoNumber),
+            ("10 to 50", "EUR", ParseAmountError::NoNumber),
+            ("10€50", "USD", ParseAmountError::OtherCurrency),
             (".50", "USD", ParseAmountError::NoNumber),
             ("€45", "USD", ParseAmountError::OtherCurrency),
             ("US45", "USD", ParseAmountError::NoNumber),

@@ -35,6 +35,9 @@ pub struct RecurrenceForm {
     pub times: String,
     /// Dates to exclude, separated by commas or spaces.
     pub except: String,
+    /// Ranges to exclude, such as `2026-12-24 – 2026-12-26`. A form needs both fields, because a date picker cannot
+    /// hold a range.
+    pub except_ranges: String,
 }
 
 /// Start time of one performance in the series.
@@ -91,6 +94,30 @@ impl RecurrenceForm {
         Some(starts)
     }
 
+    /// Adds an error for each excluded date or range that lies wholly outside the period, as after a mistyped year.
+    /// API clients may send the same holidays for every period, so this is not part of the expansion.
+    pub fn reject_exceptions_outside_period(&self, faults: &mut FieldFaults) {
+        let [Ok(from), Ok(until)] = [&self.from, &self.until].map(|text| datetime::parse_date(text, None))
+        else {
+            return;
+        };
+        if until < from {
+            return;
+        }
+        for (pointer, text) in self.exception_fields() {
+            for range in datetime::parse_date_ranges(text).into_iter().flatten() {
+                let (first, last) = range.into_inner();
+                if last < from || first > until {
+                    faults.add(pointer, format!("{first} is not between the first and the last day"));
+                }
+            }
+        }
+    }
+
+    fn exception_fields(&self) -> [(&'static str, &str); 2] {
+        [("/except", self.except.as_str()), ("/except_ranges", self.except_ranges.as_str())]
+    }
+
     fn combine(
         days: &[Date],
         times: &[Time],
@@ -135,8 +162,11 @@ impl RecurrenceForm {
         if weekdays.is_empty() {
             faults.add("/weekdays", "choose at least one day of the week");
         }
-        let except = datetime::parse_dates(&self.except, None).into_iter();
-        let except: BTreeSet<Date> = except.filter_map(|day| faults.ok_or_record("/except", day)).collect();
+        let mut exceptions: Vec<RangeInclusive<Date>> = Vec::new();
+        for (pointer, text) in self.exception_fields() {
+            let ranges = datetime::parse_date_ranges(text).into_iter();
+            exceptions.extend(ranges.filter_map(|range| faults.ok_or_record(pointer, range)));
+        }
         let from = from?;
         let until = until?;
         if until < from {
@@ -148,8 +178,13 @@ impl RecurrenceForm {
             return None;
         }
         let days = from.series(jiff::Span::new().days(1)).take_while(|day| *day <= until);
-        let days = days.filter(|day| weekdays.contains(&day.weekday()));
-        Some(days.filter(|day| !except.contains(day)).collect())
+        let mut days: Vec<Date> = days.filter(|day| weekdays.contains(&day.weekday())).collect();
+        for range in exceptions {
+            let start = days.partition_point(|day| day < range.start());
+            let end = days.partition_point(|day| day <= range.end());
+            days.drain(start..end);
+        }
+        Some(days)
     }
 
     fn parse_times(&self, faults: &mut FieldFaults) -> Option<Vec<Time>> {
@@ -242,6 +277,7 @@ mod tests {
             weekdays: weekdays.iter().map(|day| (*day).to_owned()).collect(),
             times: times.to_owned(),
             except: except.to_owned(),
+            except_ranges: String::new(),
         }
     }
 
@@ -271,6 +307,33 @@ mod tests {
                 "2026-12-13T15:00:00",
                 "2026-12-13T19:30:00",
             ]
+        );
+    }
+
+    #[test]
+    fn ranges_are_skipped_and_exceptions_outside_the_period_are_found() {
+        let with_ranges = |ranges: &str| RecurrenceForm {
+            except_ranges: ranges.to_owned(),
+            ..recurrence_form("2026-12-04", "2026-12-20", &["sat", "sun"], "19:30", "2025-12-05")
+        };
+        let form = with_ranges("6.12.2026 bis 12.12.2026, 2026-12-20 – 2027-01-06, 2027-02-01..2027-02-03");
+        assert_eq!(
+            expand_recurrence(&form, 0).unwrap(),
+            ["2026-12-05T19:30:00", "2026-12-13T19:30:00", "2026-12-19T19:30:00"]
+        );
+        let mut faults = FieldFaults::default();
+        form.reject_exceptions_outside_period(&mut faults);
+        let faults = faults.finish().unwrap_err().into_iter();
+        assert_eq!(
+            Vec::from_iter(faults.map(|fault| format!("{} {}", fault.pointer, fault.detail))),
+            [
+                "/except 2025-12-05 is not between the first and the last day",
+                "/except_ranges 2027-02-01 is not between the first and the last day",
+            ]
+        );
+        assert_eq!(
+            expand_recurrence(&with_ranges("2026-12-12 to 2026-12-06"), 0).unwrap_err(),
+            ["/except_ranges 2026-12-12 to 2026-12-06 ends before it begins"]
         );
     }
 

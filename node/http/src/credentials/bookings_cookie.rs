@@ -11,6 +11,8 @@ use crate::App;
 
 /// Name of the cookie.
 pub const BOOKINGS_COOKIE: &str = "marquee_bookings";
+/// Followed by a ticket's id, names the cookie that lists a ticket that a guest has received.
+pub const RECEIVED_TICKET_PREFIX: &str = "marquee_received_";
 /// Keeps the cookie at about 1 kB, and the headers that forget all bookings at about 2 kB.
 pub const BOOKINGS_MAX: usize = 20;
 /// The path under which browsers send the cookie.

@@ -11,7 +11,7 @@
 use axum::http::request::Parts;
 use axum::http::{HeaderMap, HeaderValue, Method, StatusCode, header};
 use axum::response::{IntoResponse, Response};
-use marquee_ledger::{Money, OrderId, PerformanceId};
+use marquee_ledger::{Money, OrderId, PerformanceId, TicketId};
 use marquee_payments::PaymentForm;
 use marquee_replication::NodeId;
 use marquee_services::problem::{Problem, kinds};
@@ -19,7 +19,9 @@ use marquee_state::partition::Partition;
 
 use super::siblings;
 use crate::audit::AuditReport;
-use crate::credentials::bookings_cookie::{BOOKINGS_COOKIE, BOOKINGS_PATH, WithheldBookings};
+use crate::credentials::bookings_cookie::{
+    BOOKINGS_COOKIE, BOOKINGS_PATH, RECEIVED_TICKET_PREFIX, WithheldBookings,
+};
 use crate::credentials::{bookings_cookie, cookies};
 use crate::routing::{self, Route, RouteMatch};
 use crate::{App, routes};
@@ -265,6 +267,9 @@ impl<'r> ConfinedRelay<'r> {
             "marquee_buyer" | "marquee_checkout" | "marquee_code" | "marquee_held" | "marquee_order"
             | "marquee_paid" | "marquee_ticket" => is_own_path,
             "marquee_basket" | "marquee_return" => path == "/",
+            _ if name.starts_with(RECEIVED_TICKET_PREFIX) => {
+                path == BOOKINGS_PATH && venue_of_cookie(name) == Some(self.venue)
+            }
             _ => matches!(path, "/" | "/checkout") && venue_of_cookie(name) == Some(self.venue),
         };
         if !is_allowed {
@@ -290,10 +295,13 @@ impl<'r> ConfinedRelay<'r> {
     }
 }
 
-/// Returns the venue of a waiting room's token or pass cookie or of a gift card cookie, or `None` for other cookies.
+/// Returns the venue of the cookie of a waiting room, a gift card or a received ticket, or `None` for other cookies.
 fn venue_of_cookie(name: &str) -> Option<u32> {
     if let Some(venue) = name.strip_prefix(cookies::GIFT_CARDS_PREFIX) {
         return venue.parse().ok();
+    }
+    if let Some(ticket) = name.strip_prefix(RECEIVED_TICKET_PREFIX) {
+        return ticket.parse::<TicketId>().ok().map(TicketId::partition);
     }
     let room = name.strip_prefix("marquee_queue_").or_else(|| name.strip_prefix("marquee_pass_"))?;
     // A room's id has the same layout as a performance's.

@@ -1,7 +1,7 @@
 /** Adds things by numbers instead of by pointing. */
 
 import { make } from "../elements.js";
-import { keyFor, nameFor } from "./changes.js";
+import { nameFor, temporaryKey } from "./changes.js";
 import { draw } from "./drawing.js";
 import { boundsOfAll, corners } from "./geometry.js";
 import { sequence, written } from "./label-lists.js";
@@ -31,7 +31,7 @@ const MAKE = {
   area(doc, section, { name, capacity, left, top, width, height }) {
     const areas = doc.things.filter((one) => one.kind === "area");
     const called = name || nameFor(t("editor-standing"), areas.map((one) => one.name));
-    return thing("area", { section, name: called, key: keyFor(called, areas.map((one) => one.key)), capacity, outline: corners({ left, top, right: left + width, bottom: top + height }) });
+    return thing("area", { section, name: called, key: temporaryKey(), capacity, outline: corners({ left, top, right: left + width, bottom: top + height }) });
   },
   stage: (_doc, _section, { left, top, width, height }) => thing("stage", { label: t("editor-stage"), outline: corners({ left, top, right: left + width, bottom: top + height }) }),
 };

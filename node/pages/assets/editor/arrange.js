@@ -1,6 +1,6 @@
 /** Moves, turns, mirrors, aligns and copies things. Each function gives other things and leaves those it was given. */
 
-import { keyFor, nameFor } from "./changes.js";
+import { nameFor, temporaryKey } from "./changes.js";
 import { boundsOf, boundsOfAll, middle, plainAngle, turned } from "./geometry.js";
 import { nextLabel, resized, schemeOf, written } from "./label-lists.js";
 import { labelsOrNone } from "./labels.js";
@@ -121,7 +121,6 @@ export function distribution(things, axis) {
 /** Copies of things, with the labels of rows and tables going on where the last of them ended. */
 export function copies(things, doc, dx, dy) {
   const rowLabels = goOn(things.filter((one) => one.kind === "row"), doc);
-  const keys = doc.things.filter((one) => one.kind === "area").map((one) => one.key);
   const names = doc.things.filter((one) => one.kind === "area").map((one) => one.name);
   return things.filter((one) => one.kind !== "stage").map((one) => {
     const copy = { ...moved(one, dx, dy), id: freshId() };
@@ -130,8 +129,7 @@ export function copies(things, doc, dx, dy) {
     if (one.kind === "row") Object.assign(copy, { label: rowLabels.get(one.id), rank: null });
     if (one.kind === "area") {
       copy.name = nameFor(one.name, names);
-      copy.key = keyFor(copy.name, keys);
-      keys.push(copy.key);
+      copy.key = temporaryKey();
       names.push(copy.name);
     }
     return copy;

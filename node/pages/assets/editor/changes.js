@@ -23,6 +23,16 @@ export function keyFor(name, taken) {
   return key;
 }
 
+/** Returns the key of a price category or standing area that has not been saved. `stored-keys.js` replaces it. */
+export function temporaryKey() {
+  return `unsaved:${crypto.getRandomValues(new Uint32Array(2)).join(":")}`;
+}
+
+/** @param {string} key */
+export function isTemporaryKey(key) {
+  return /^unsaved:\d+:\d+$/.test(key);
+}
+
 /** A name that is not taken: `Stalls`, `Stalls 2`, …. */
 export function nameFor(stem, taken) {
   let name = stem;
@@ -45,8 +55,7 @@ export function removeSection(doc, key) {
 }
 
 export function addCategory(doc, name, color) {
-  const key = keyFor(name, doc.categories.map((category) => category.key));
-  return { ...doc, categories: [...doc.categories, { key, name, color }] };
+  return { ...doc, categories: [...doc.categories, { key: temporaryKey(), name, color }] };
 }
 
 export function changeCategory(doc, key, facts) {

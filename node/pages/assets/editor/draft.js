@@ -1,5 +1,6 @@
 /** What is not saved yet is kept in the browser, so that a closed page or a lost line costs nothing. */
 
+import { withStoredKeys } from "./stored-keys.js";
 import { language, t } from "./tool-words.js";
 import { toDrawing } from "./writing.js";
 
@@ -52,7 +53,8 @@ export class Draft {
     clearTimeout(this.pending);
     this.pending = 0;
     const { draftKey, saving, name, editor } = this.page;
-    const draft = { version: saving.version, name: name.value, drawing: toDrawing(editor.doc).drawing, at: Date.now() };
+    const drawing = withStoredKeys(toDrawing(editor.doc).drawing, saving.keys);
+    const draft = { version: saving.version, name: name.value, drawing, at: Date.now() };
     try {
       localStorage.setItem(draftKey, JSON.stringify(draft));
     } catch {

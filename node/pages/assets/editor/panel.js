@@ -77,7 +77,7 @@ export class Panel {
   #parts() {
     const { editor } = this;
     if (editor.seats.size > 0) return this.#ofSeats();
-    if (editor.selected.size > 0) return [{ element: this.#heading() }, ...thingFields(editor), ...this.#pick(), focalPart(editor, () => middleOf(editor.bounds())), { element: this.#arrange() }];
+    if (editor.selected.size > 0) return [this.#heading(), ...thingFields(editor), ...this.#pick(), focalPart(editor, () => middleOf(editor.bounds())), { element: this.#arrange() }];
     const section = editor.doc.sections.find((one) => one.key === this.section);
     return section ? [this.#ofSection(section)] : [{ element: make("div", { class: "editor-blank" }, make("p", { class: "strong" }, t("editor-nothing-selected")), make("p", { class: "soft small" }, t("editor-nothing-hint"))) }, focalPart(editor)];
   }
@@ -86,7 +86,10 @@ export class Panel {
     const things = this.editor.things();
     const [first] = things;
     const name = things.length === 1 ? texts.word("editor-the", first.kind) : t("editor-things", { count: things.length });
-    return make("div", { class: "editor-heading" }, make("h2", {}, name), make("span", { class: "soft small" }, first.kind === "stage" || first.kind === "area" ? "" : countWords(this.editor)));
+    const count = make("span", { class: "soft small", "data-testid": "selection-count" });
+    const refresh = () => (count.textContent = first.kind === "stage" || first.kind === "area" ? "" : countWords(this.editor));
+    refresh();
+    return { fields: [{ refresh }], element: make("div", { class: "editor-heading" }, make("h2", {}, name), count) };
   }
 
   #pick() {

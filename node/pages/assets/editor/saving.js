@@ -9,6 +9,8 @@ export class Saving {
     Object.assign(this, { hall, venue });
     this.version = null;
     this.name = "";
+    /** The stored keys of the items that were added on this page, by temporary key. */
+    this.keys = new Map();
   }
 
   /** @returns the document, or null for a hall that is not there yet */

@@ -1,8 +1,12 @@
 /** Saves the hall, with the version that was read: nobody's changes are lost unseen. Says what stands against it. */
 
 import { call, Refused } from "../api.js";
+import { isTemporaryKey } from "./changes.js";
+import { chooseKeys, withStoredKeys } from "./stored-keys.js";
 import { t } from "./tool-words.js";
 import { toDrawing } from "./writing.js";
+
+const OUTDATED = "[data-testid=outdated-maps]";
 
 /**
  * Saves what is drawn, or says why not.
@@ -38,6 +42,7 @@ async function saveNow(page, force) {
   const { doc } = page.editor;
   page.toolbar.state("saving");
   try {
+    const isNew = !page.saving.hall;
     const isResized = hasResizedArea(page.editor.savedDoc, doc);
     await store(page.saving, doc, page.name.value.trim(), force);
     if (isResized) {
@@ -46,6 +51,7 @@ async function saveNow(page, force) {
     }
     page.saved(doc);
     page.say(t("editor-said-saved"));
+    if (!isNew) showOutdated(page);
   } catch (error) {
     if (!(error instanceof Refused)) throw error;
     refused(page, error, doc);
@@ -62,17 +68,49 @@ function hasResizedArea(before, after) {
   return after.things.some((thing) => thing.kind === "area" && areas.some((old) => old.key === thing.key && old.capacity !== thing.capacity));
 }
 
+/** Requests this page again, and returns its editor element. Returns null for an error page. Throws a {@link Refused} when offline. */
+async function fetchEditor() {
+  const html = await call("GET", location.pathname, undefined, { headers: { accept: "text/html" } });
+  return new DOMParser().parseFromString(html, "text/html").querySelector("[data-testid=editor]");
+}
+
+/** Updates the list of performances that sell an older seat map, and points to it. */
+async function showOutdated(page) {
+  let list;
+  try {
+    list = (await fetchEditor())?.querySelector(OUTDATED);
+  } catch (error) {
+    // The hall is saved, and the event's page has the same list.
+    if (!(error instanceof Refused)) throw error;
+  }
+  if (!list) return;
+  page.root.querySelector(OUTDATED).replaceWith(list);
+  page.outdatedNotice?.remove();
+  const summary = list.querySelector("[data-testid=outdated-summary]");
+  if (!summary) return;
+  const show = () => list.querySelector("a").focus();
+  page.outdatedNotice = page.notice("warn", summary.textContent, [[t("editor-outdated-show"), show, "outdated-show"], [t("editor-dismiss"), () => {}, "outdated-keep"]]);
+}
+
+/** Returns the seller's price categories. They are requested again, because another hall may have been saved since this page was loaded. */
+async function fetchSellerCategories() {
+  const editor = (await fetchEditor()) ?? document.querySelector("[data-testid=editor]");
+  return JSON.parse(editor.getAttribute("data-seller-categories"));
+}
+
 /** Throws a {@link Refused}. */
 async function store(saving, doc, name, force) {
-  const { drawing } = toDrawing(doc);
+  const hasNewCategory = doc.categories.some(({ key }) => isTemporaryKey(key) && !saving.keys.has(key));
+  const keys = chooseKeys(doc, saving.keys, hasNewCategory ? await fetchSellerCategories() : []);
+  const drawing = withStoredKeys(toDrawing(doc).drawing, keys);
   if (!saving.hall) {
     const made = await call("POST", `/v1/venues/${saving.venue}/halls`, { name, seat_map: drawing });
-    Object.assign(saving, { hall: made.id, version: made.version, name });
+    Object.assign(saving, { hall: made.id, version: made.version, name, keys });
     return;
   }
   const match = () => ({ headers: { "if-match": force ? "*" : `"${saving.version}"` } });
   const saved = await call("PUT", `/v1/halls/${saving.hall}/seat-map`, drawing, match());
-  saving.version = saved.version;
+  Object.assign(saving, { version: saved.version, keys });
   if (name === saving.name) return;
   const named = await call("PUT", `/v1/halls/${saving.hall}`, { name }, { headers: { "if-match": `"${saved.version}"` } });
   Object.assign(saving, { version: named.version, name });

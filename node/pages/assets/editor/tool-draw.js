@@ -1,6 +1,6 @@
 /** Draws: what is dragged out follows the pointer, with its count, and stands when the pointer is let go. */
 
-import { keyFor, nameFor } from "./changes.js";
+import { nameFor, temporaryKey } from "./changes.js";
 import { draw } from "./drawing.js";
 import { between, corners } from "./geometry.js";
 import { paintGhost } from "./ghost.js";
@@ -165,7 +165,7 @@ function drawArea(editor, outline) {
   draw(editor, t("editor-did-area"), (section, doc) => {
     const areas = doc.things.filter((one) => one.kind === "area");
     const name = nameFor(t("editor-standing"), areas.map((one) => one.name));
-    return [thing("area", { section, name, key: keyFor(name, areas.map((one) => one.key)), outline })];
+    return [thing("area", { section, name, key: temporaryKey(), outline })];
   });
   editor.use("select");
 }

@@ -19,11 +19,15 @@
  */
 
 const KEY = "marquee.holds";
+/** The buyer's details at checkout, in the tab's storage. */
+export const DRAFT_KEY = "marquee.buyer";
 const HOLDS_MAX = 30;
 /** For so long after its end a hold's seats are offered again. */
 const OFFERED_MS = 30 * 60_000;
 /** @type {Set<() => void>} */
 const listeners = new Set();
+/** Read before this page changes the notes. */
+export const draft = readDraft();
 
 /** The latest first. @returns {Hold[]} */
 export function holds() {
@@ -59,6 +63,30 @@ export function noteCheckout({ notes = "[]", holdLeft }) {
   store([...shown, ...others]);
 }
 
+/**
+ * Returns the draft of `checkout-draft.js` with the notes of its holds. Deletes it if they have expired or were forgotten.
+ * @returns {{ notes: Hold[], values: Record<string, string> } | undefined}
+ */
+function readDraft() {
+  try {
+    const stored = JSON.parse(sessionStorage.getItem(DRAFT_KEY) ?? "null");
+    const notes = holds().filter(({ id, until }) => stored?.holds.includes(id) && until > Date.now());
+    if (notes.length > 0) return { notes, values: stored.values };
+  } catch {
+    // An unreadable draft is deleted too.
+  }
+  deleteDraft();
+  return undefined;
+}
+
+function deleteDraft() {
+  try {
+    sessionStorage.removeItem(DRAFT_KEY);
+  } catch {
+    // Without storage there is no draft.
+  }
+}
+
 /** Calls `listener` at once, and whenever a tab changes the notes. @param {() => void} listener */
 export function watch(listener) {
   listeners.add(listener);
@@ -91,12 +119,17 @@ function readPage() {
   if (checkout) noteCheckout(checkout);
   if (booking) for (const id of booking.orderedHold.split(".")) amend(id, { state: "open" in booking ? "held" : "ordered" });
   if (dataOf("[data-code=hold-lapsed]")) amendBasket(location.pathname.split("/")[2], { state: "over" });
+  const mayPayAgain = !booking || "open" in booking || dataOf("[data-testid=payment-pending]");
+  if (!mayPayAgain && draft?.notes.some(({ id }) => booking.orderedHold.includes(id))) deleteDraft();
 }
 
 addEventListener("submit", ({ target, submitter, defaultPrevented }) => {
   if (defaultPrevented || !(target instanceof HTMLFormElement)) return;
-  const [, page, id, step] = new URL(target.getAttribute("action") ?? "", location.href).pathname.split("/");
-  if (page === "sign-out") store([]);
+  const [, page, id, step] = new URL(submitter?.getAttribute("formaction") ?? target.getAttribute("action") ?? "", location.href).pathname.split("/");
+  if (page === "sign-out") {
+    store([]);
+    deleteDraft();
+  }
   // Not only when the booking is shown: whoever closes the tab while paying must not be told to buy again.
   if (page === "checkout" && !step) amendBasket(id, { state: "ordered" });
   if (page === "checkout" && step === "release") {

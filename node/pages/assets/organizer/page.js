@@ -1,5 +1,6 @@
 /** The organizer's pages: numbers that stay live, forms that are sent once, and where the eye should be after a form. */
 
+import { sendOnce } from "../send-once.js";
 import { enhanceFields } from "./fields.js";
 import { rememberTyped } from "./typed.js";
 import { sayBack } from "./understood.js";
@@ -47,24 +48,6 @@ function replace(live, next) {
   const focused = [...live.querySelectorAll("a, summary")].indexOf(document.activeElement);
   live.replaceChildren(...next.childNodes);
   if (focused >= 0) live.querySelectorAll("a, summary")[focused]?.focus({ preventScroll: true });
-}
-
-/** A form that changes something is sent once, however often its button is pressed. */
-function sendOnce() {
-  for (const form of document.querySelectorAll("form[data-once]")) {
-    form.addEventListener("submit", (event) => {
-      if (document.body.dataset.sending) return event.preventDefault();
-      document.body.dataset.sending = "true";
-      const button = event.submitter ?? form.querySelector("button:not([hidden])");
-      if (!button?.dataset.busy) return;
-      button.setAttribute("aria-disabled", "true");
-      const spinner = document.createElement("span");
-      spinner.className = "spinner";
-      button.replaceChildren(spinner, button.dataset.busy);
-    });
-  }
-  // Who comes back by the browser's history finds the form as it was.
-  addEventListener("pageshow", (event) => event.persisted && location.reload());
 }
 
 function offerToCopy() {

@@ -191,7 +191,9 @@ export class BasketPanel {
       ...alike(back?.tickets ?? []).map((group) => {
         const amount = group[0].price * group.length;
         const online = isOnline && isAutomatic && t("till-back-online", { amount: this.#money(amount) });
-        return this.#fixed(times(group, seatLabel(group[0])), [t("till-taken-back"), group.length > 1 && group[0].kind, online], isOnline ? 0 : 0 - amount);
+        const hasNames = back.booking.tickets.some((ticket) => ticket.name !== back.booking.name);
+        const names = hasNames && back.tickets.filter((ticket) => ticket.name && group.includes(ticket)).map((ticket) => ticket.name).join(", ");
+        return this.#fixed(times(group, seatLabel(group[0])), [t("till-taken-back"), names, group.length > 1 && group[0].kind, online], isOnline ? 0 : 0 - amount);
       }),
       ...(elsewhere > 0 ? [this.#fixed(t("till-not-paid-out"), [isAutomatic && t("till-back-online", { amount: this.#money(elsewhere) })], elsewhere)] : []),
       ...(back?.booking.owed && !isExchange ? [this.#fixed(t("till-owed"), [back.booking.number], -back.booking.owed)] : []),

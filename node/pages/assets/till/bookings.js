@@ -109,8 +109,9 @@ export function showBooking(counter, booking) {
   const takeBack = (/** @type {Ticket[]} */ chosen) => toBasket(counter, () => counter.basket.takeBack(booking, chosen));
   const hasValid = booking.tickets.some((ticket) => ticket.is_valid);
   const isOnlyTicket = booking.tickets.filter((ticket) => ticket.is_valid).length === 1;
+  const hasNames = booking.tickets.some((ticket) => ticket.name !== booking.name);
   const boxes = booking.tickets.map(({ id, place, kind, name, price, entries, is_valid: isValid, is_exchanged: isExchanged }) => {
-    const words = [...(booking.card_product ? [booking.card_product] : [place, kind]), money(price, booking.currency), name !== booking.name && name, !isValid && invalidReason(booking, isExchanged), entries > 0 && t("till-used")];
+    const words = [...(booking.card_product ? [booking.card_product] : [place, kind]), money(price, booking.currency), hasNames && name, !isValid && invalidReason(booking, isExchanged), entries > 0 && t("till-used")];
     return check(words.filter(Boolean).join(" · "), id, { disabled: !isValid || (entries > 0 && lacksUsed), checked: isOnlyTicket && isValid && entries === 0 });
   });
   const takeChosen = () => {

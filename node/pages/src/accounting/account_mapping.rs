@@ -44,6 +44,7 @@ struct AccountMappingPage {
 pub(crate) async fn show_mapping(organizer: OrganizerContext, uri: Uri) -> Result<Response, Problem> {
     let context = OrganizationContext::load(organizer).await?;
     let mut mapping = read_mapping(&context.caller, context.record.id).await?;
+    let mut form_state = FormState::for_edit(to_fields(&mapping));
     let query = FormValues::from_query(&uri);
     for suggestion in query.get_all("add").iter().take(RATES_MAX) {
         let Some((account, rate)) = suggestion.split_once(':') else { continue };
@@ -54,7 +55,8 @@ pub(crate) async fn show_mapping(organizer: OrganizerContext, uri: Uri) -> Resul
         };
         mapping.rates.push(row);
     }
-    let page = build_page(&context, &FormState::from_fields(to_fields(&mapping)), mapping.rates.len());
+    form_state.replace_fields(to_fields(&mapping));
+    let page = build_page(&context, &form_state, mapping.rates.len());
     context.organizer.render(&AccountMappingPage { is_saved: query.contains("saved"), ..page })
 }
 
@@ -64,13 +66,15 @@ pub(crate) async fn submit_mapping(
 ) -> Result<Response, Problem> {
     let context = OrganizationContext::load_for(organizer, &posted.form).await?;
     let mut form_state = FormState::from_submission(&posted);
-    let mapping = read_form(&posted.form, &mut form_state.errors);
     // Blank rows are dropped, so the others are renumbered to match the pointers of the errors.
-    form_state.fields = to_fields(&mapping);
+    form_state.replace_fields(to_fields(&read_form(&posted.form, &mut FieldErrors::default())));
     for name in DATEV_FIELDS {
         form_state.fields.map_values(name, |_parsed| posted.form.get(name));
     }
-    if form_state.errors.is_empty() {
+    let current = to_fields(&read_mapping(&context.caller, context.record.id).await?);
+    form_state = form_state.merged_with(&current);
+    let mapping = read_form(&form_state.fields, &mut form_state.errors);
+    if !form_state.has_conflict() && form_state.errors.is_empty() {
         let result =
             save_mapping(&context.caller, posted.idempotency_key(), context.record.id, &mapping).await;
         if form_state.record_result(result, |pointer| pointer.replace('/', "-"))?.is_some() {

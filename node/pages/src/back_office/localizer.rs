@@ -158,7 +158,9 @@ impl Localizer {
             fields.map_values(name, |text| datetime::normalize_date(text, order));
         }
         fields.map_values("times", datetime::normalize_times);
-        fields.map_values("except", |text| datetime::normalize_dates(text, order));
+        for name in ["except", "except_ranges"] {
+            fields.map_values(name, |text| datetime::normalize_dates(text, order));
+        }
     }
 
     /// Translates a validation error into a sentence.

@@ -63,11 +63,14 @@ impl EventCard {
         let facts = &listed.event.facts;
         let next = listed.next.as_deref().map(|next| first_with_tickets(app, catalog, next, now_ms));
         let venue = next.and_then(|next| catalog.venue(next.venue));
-        let dates = catalog.listed_showtimes(listed.event.id, now_ms).take(PERFORMANCE_COUNT_MAX + 1).count();
+        let showtimes = || catalog.listed_showtimes(listed.event.id, now_ms);
+        let scheduled = showtimes().filter(|shown| shown.status == PerformanceStatus::Scheduled);
+        let dates = scheduled.take(PERFORMANCE_COUNT_MAX + 1).count();
         let query = performance_query(catalog, next, now_ms);
         let note = match dates {
-            0 => no_dates_note(catalog, texts, listed.event.id),
-            1 => String::new(),
+            0 if showtimes().next().is_none() => no_dates_note(catalog, texts, listed.event.id),
+            // If all are canceled, the sale notice says so.
+            0 | 1 => String::new(),
             dates if dates > PERFORMANCE_COUNT_MAX => texts.count("over-dates", PERFORMANCE_COUNT_MAX),
             dates => texts.count("dates", dates),
         };

@@ -13,8 +13,10 @@ use marquee_services::problem::{Problem, kinds};
 use marquee_state::reviews::entity::REVIEW_CHARS_MAX;
 use marquee_state::reviews::{Review, Stars};
 use marquee_texts::Texts;
-use serde::Deserialize;
 
+use crate::back_office::forms::form::{Field, FormValues};
+use crate::back_office::forms::form_state::FormState;
+use crate::back_office::localizer::Localizer;
 use crate::catalog::event::{ShowtimeFilter, build_event_page};
 use crate::site::error_pages::ProblemView;
 use crate::site::page_context::{PageContext, PostedForm, ok_within_timeout, redirect_to};
@@ -25,6 +27,7 @@ pub(crate) struct ReviewFormView {
     /// 0 if no rating is selected.
     pub(crate) stars: u8,
     pub(crate) text: String,
+    pub(crate) original: String,
     /// Whether the form edits an existing review.
     pub(crate) is_written: bool,
     /// The reason support hid the existing review.
@@ -37,23 +40,11 @@ pub(crate) struct ReviewFormView {
     pub(crate) problem: Option<ProblemView>,
 }
 
-/// The submitted review form.
-#[derive(Debug, Default, Deserialize)]
-pub(crate) struct ReviewForm {
-    /// The selected rating, or empty if there is none.
-    #[serde(default)]
-    stars: String,
-    #[serde(default)]
-    text: String,
-    /// Whether the form was in a storefront, to which the visitor then returns.
-    #[serde(default)]
-    in_storefront: bool,
-}
-
 impl ReviewFormView {
     /// Prefills the form with the visitor's existing review.
     pub(crate) fn from_review(own: Option<Review>) -> Self {
         own.map_or_else(Self::default, |own| Self {
+            original: stored_values(&own).original(),
             stars: own.stars.into(),
             text: own.text,
             is_written: true,
@@ -63,10 +54,11 @@ impl ReviewFormView {
     }
 
     /// Applies a submission to the form. Also returns the rating and text if both are valid.
-    fn apply_submission(self, texts: Texts, form: &ReviewForm) -> (Self, Option<(Stars, String)>) {
-        let stars = form.stars.parse().ok().and_then(|stars: u8| Stars::try_from(stars).ok());
-        let text = service::validate_text("/text", &form.text);
-        let letters = form.text.trim().replace("\r\n", "\n").chars().count();
+    fn apply_submission(self, texts: Texts, form: &FormValues) -> (Self, Option<(Stars, String)>) {
+        let typed = form.get("text");
+        let stars = form.get("stars").parse().ok().and_then(|stars: u8| Stars::try_from(stars).ok());
+        let text = service::validate_text("/text", &typed);
+        let letters = typed.chars().count();
         let text_fault = text.as_ref().err().map(|_unsound| match letters > REVIEW_CHARS_MAX {
             true => texts.with2(
                 "review-too-long",
@@ -79,13 +71,17 @@ impl ReviewFormView {
         });
         let shown = Self {
             stars: stars.map_or(0, Into::into),
-            text: form.text.clone(),
+            text: typed,
             stars_fault: stars.is_none().then(|| texts.t("wrong-stars")),
             text_fault,
             ..self
         };
         (shown, stars.zip(text.ok()))
     }
+}
+
+fn stored_values(review: &Review) -> FormValues {
+    FormValues::from_pairs([("stars", u8::from(review.stars).to_string()), ("text", review.text.clone())])
 }
 
 /// Loads the signed-in visitor's review of an event. Returns `None` if the home node does not respond in
@@ -102,7 +98,7 @@ pub(crate) async fn submit_review(
     page_context: PageContext,
     front: CanonicalUrl,
     Id(event): Id<EventId>,
-    posted: PostedForm<ReviewForm>,
+    posted: PostedForm<FormValues>,
 ) -> Result<Response, Problem> {
     let by = *page_context.caller.claims().ok_or_else(|| Problem::new(kinds::UNAUTHENTICATED))?;
     let (shop, path) = {
@@ -111,15 +107,27 @@ pub(crate) async fn submit_review(
         let catalog = replica.catalog_cache().read();
         let record = catalog.event(event).filter(|record| shop.includes(record));
         let record = record.ok_or_else(|| Problem::not_found("event"))?;
-        if posted.form.in_storefront && shop.seller().is_none() {
+        // The visitor returns to the storefront that had the form.
+        if posted.form.get("in_storefront") == "true" && shop.seller().is_none() {
             shop = Shop::of_seller(replica, OrganizationId::from_owner(record.stamp.owner));
         }
         let path = shop.event_path(&catalog, record);
         (shop, path)
     };
-    let (mut form, sound) = ReviewFormView::from_review(load_own_review(&page_context, event).await)
-        .apply_submission(page_context.texts(), &posted.form);
+    let own = load_own_review(&page_context, event).await;
+    let mut submitted = FormState::from_submission(&posted);
+    if let Some(own) = &own {
+        submitted = submitted.merged_with(&stored_values(own));
+    }
+    let localizer = Localizer::new(&page_context);
+    let checked = submitted.check_conflicts(&localizer, || {
+        vec![Field::text("stars", localizer.t("stars")), Field::text("text", localizer.t("in-a-few-words"))]
+    });
+    let (mut form, sound) =
+        ReviewFormView::from_review(own).apply_submission(page_context.texts(), &submitted.fields);
+    form.problem = checked.err().map(|conflict| ProblemView::new(&conflict));
     let status = match sound {
+        _ if submitted.has_conflict() => StatusCode::PRECONDITION_FAILED,
         None => StatusCode::UNPROCESSABLE_ENTITY,
         Some((stars, text)) => match service::write(&page_context.app.replica, &by, event, stars, text).await
         {

@@ -2,7 +2,8 @@
 //!
 //! The response to the order form carries a guest's access token, and it can get lost. The browser then gets the token
 //! by resubmitting the form, whose idempotency key is bound to its sender, or by reopening the checkout with the cookie
-//! of [`checkout_proof_cookie`]. The response deletes that cookie, so a forgotten booking stays forgotten.
+//! of [`checkout_proof_cookie`]. The response replaces that cookie with [`attempt_proof`], which opens no booking, so a
+//! forgotten booking stays forgotten.
 
 use axum::http::{HeaderValue, header};
 use axum::response::Response;
@@ -13,6 +14,7 @@ use marquee_ledger::{Hold, HoldId, Order, OrderId, PerformanceId};
 use marquee_services::holds::seat_holds::HoldTrace;
 use marquee_services::problem::{Problem, kinds};
 
+use super::basket::Basket;
 use crate::exchanges::review::may_check_out;
 use crate::orders::confirmation::mark_buying_browser;
 use crate::site::page_context::{
@@ -63,25 +65,32 @@ pub(super) fn checkout_proof_cookie(
     hold: &Hold,
 ) -> Option<HeaderValue> {
     page_context.visitor.filter(|visitor| hold.holder == Holder::Guest(visitor.0))?;
-    checkout_cookie(
-        page_context,
-        id,
-        &guest_tokens::encode(checkout_proofs(page_context, id).next()?),
-        HELD_COOKIE_SECONDS,
-    )
+    checkout_cookie(page_context, id, &guest_tokens::encode(checkout_proofs(page_context, id).next()?))
 }
 
-/// Returns the order with which this browser last tried to pay for a guest's open hold. The cookie that names the order
-/// is not authenticated, so this returns `None` unless the hold belongs to this browser.
+/// Returns the order with which this visitor last tried to pay for one of the basket's open holds.
+///
+/// The cookie that names the order is not authenticated. Several people may have the link to an offer or a phone order,
+/// so access to the hold is not enough either. An account's order is never shown after signing out.
 pub(super) fn previous_attempt(
     page_context: &PageContext,
-    id: HoldId,
-    hold: &Hold,
+    basket: &Basket,
 ) -> Result<Option<Order>, Problem> {
-    let is_holder = page_context.visitor.is_some_and(|visitor| hold.holder == Holder::Guest(visitor.0));
-    let Some(order) = page_context.paid.filter(|_order| is_holder) else { return Ok(None) };
-    let order = page_context.app.selling.find_order(order)?;
-    Ok(order.filter(|order| order.hold == id && order.buyer.account.is_none()))
+    let Some(order) = page_context.paid else { return Ok(None) };
+    Ok(page_context.app.selling.find_order(order)?.filter(|order| {
+        let Some(line) = basket.line(order.hold) else { return false };
+        if order.buyer.account.is_some() {
+            return is_signed_in_buyer(page_context, order);
+        }
+        page_context.visitor.is_some_and(|visitor| line.hold.holder == Holder::Guest(visitor.0))
+            || page_context.checkout_proof == Some(attempt_proof(order))
+    }))
+}
+
+/// Returns the proof that a browser received the response to the form that placed `order`.
+fn attempt_proof(order: &Order) -> Secret {
+    let secret = order.original_secret().0.to_be_bytes();
+    Secret(truncate_hash(&blake3::derive_key("marquee checkout attempt", &secret)))
 }
 
 /// Responds to a request for a checkout that is complete.
@@ -109,10 +118,11 @@ pub(super) fn grant_booking(page_context: &PageContext, order: &Order) -> Respon
     let is_guest = order.buyer.account.is_none();
     // The payer of an exchange's payment link may not be signed in.
     let needs_token = is_guest || (is_exchange && !is_signed_in_buyer(page_context, order));
+    let proof = guest_tokens::encode(attempt_proof(order));
     let cookies = [
         page_context.paid_checkout_cookie(order.hold, order.id),
         page_context.order_cookie(order.id, secret).filter(|_cookie| needs_token),
-        page_context.checkout_proof.and_then(|_proof| checkout_cookie(page_context, order.hold, "", 0)),
+        checkout_cookie(page_context, order.hold, &proof),
     ];
     for cookie in cookies.into_iter().flatten() {
         response.headers_mut().append(header::SET_COOKIE, cookie);
@@ -152,17 +162,7 @@ fn checkout_proofs(page_context: &PageContext, hold: HoldId) -> impl Iterator<It
 }
 
 /// The cookie reaches all nodes, because a browser reopens the checkout at another one when its own fails.
-fn checkout_cookie(
-    page_context: &PageContext,
-    hold: HoldId,
-    value: &str,
-    seconds: u64,
-) -> Option<HeaderValue> {
-    cookies::set_path_cookie_header(
-        &page_context.app,
-        CHECKOUT_COOKIE,
-        value,
-        &format!("/checkout/{hold}"),
-        seconds,
-    )
+fn checkout_cookie(page_context: &PageContext, hold: HoldId, value: &str) -> Option<HeaderValue> {
+    let path = format!("/checkout/{hold}");
+    cookies::set_path_cookie_header(&page_context.app, CHECKOUT_COOKIE, value, &path, HELD_COOKIE_SECONDS)
 }

@@ -1,6 +1,5 @@
 //! The checkout's fields for the name on each ticket. A package has one set of fields for all its performances.
 
-use marquee_services::orders::remote_records::RemoteRecords;
 use marquee_services::problem::Problem;
 use marquee_views::orders::performance_text::describe_performance;
 
@@ -23,14 +22,12 @@ pub(super) fn name_groups(
     let mut groups = Vec::new();
     for line in &basket.lines {
         let Some(until_ms) = deadline_ms(page_context, basket, line) else { continue };
-        let earlier = declined_names(page_context, line)?;
         let mut fields = Vec::new();
         for (index, seat) in line.hold.places.iter().enumerate() {
-            let name = field_name(line, index);
-            let value = form.optional_field(&name).or(earlier.get(index).map(String::as_str));
+            let name = attendee_field(line, index);
             fields.push(NameField {
                 label: ticket_label(page_context, &line.details, index, seat)?,
-                value: value.unwrap_or_default().to_owned(),
+                value: form.field(&name).to_owned(),
                 fault: feedback.fault_at(&name),
                 is_required: true,
                 name,
@@ -58,7 +55,7 @@ pub(super) fn submitted_names(
         return Ok(Vec::new());
     }
     let names = (0..line.hold.places.len()).map(|index| {
-        let field = field_name(line, index);
+        let field = attendee_field(line, index);
         let name = form.field(&field);
         if is_blank(name) { Err(line.blame(missing_name(&field))) } else { Ok(name.to_owned()) }
     });
@@ -74,19 +71,6 @@ fn deadline_ms(page_context: &PageContext, basket: &Basket, line: &BasketLine) -
     set.iter().filter_map(|other| page_context.app.selling.name_deadline_ms(&other.details.performance)).min()
 }
 
-fn field_name(line: &BasketLine, index: usize) -> String {
+pub(super) fn attendee_field(line: &BasketLine, index: usize) -> String {
     line.field(&format!("attendee.{index}"))
-}
-
-/// Returns the names from the buyer's last attempt to pay for a line. Several people may have the link to a reservation.
-fn declined_names(page_context: &PageContext, line: &BasketLine) -> Result<Vec<String>, Problem> {
-    let app = &page_context.app;
-    let Some(paid) = page_context.paid.filter(|_order| !line.hold.is_reservation()) else {
-        return Ok(Vec::new());
-    };
-    let Some(paid) = app.selling.find_order(paid)? else { return Ok(Vec::new()) };
-    let orders = app.selling.purchase_orders(&paid, RemoteRecords::none())?;
-    let Some(order) = orders.iter().find(|order| order.hold == line.id) else { return Ok(Vec::new()) };
-    let attendees = RemoteRecords::none().attendees(&app.selling, order)?;
-    Ok((0..order.tickets.len()).map(|index| attendees.get(index).unwrap_or_default().to_owned()).collect())
 }

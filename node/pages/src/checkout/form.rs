@@ -45,6 +45,8 @@ pub(super) struct SelectOption {
 pub(super) struct QuestionView {
     pub(crate) field: String,
     pub(crate) label: String,
+    /// The label without the titles of events, so it stays the same when the basket changes.
+    pub(super) text: String,
     pub(super) answer: String,
     /// Empty for free text.
     pub(super) choices: Vec<SelectOption>,
@@ -143,6 +145,7 @@ impl QuestionView {
         };
         Self {
             label: question.label.clone(),
+            text: question.label.clone(),
             answer: answer.to_owned(),
             choices: question.choices.iter().map(option).collect(),
             is_required: question.is_required,
@@ -208,7 +211,7 @@ fn asks(line: &BasketLine, question: &Question) -> bool {
 }
 
 /// The field belongs to the first line that asks the question, which is also the first to reject the answer.
-fn question_field(basket: &Basket, question: &Question) -> String {
+pub(super) fn question_field(basket: &Basket, question: &Question) -> String {
     let line = basket.lines.iter().find(|line| asks(line, question)).unwrap_or(basket.first());
     line.field(&format!("answer.{}", question.key))
 }

@@ -41,6 +41,7 @@ struct GuestListPage {
     guests: Vec<ListedGuest>,
     tickets: usize,
     arrived: usize,
+    is_canceled: bool,
     can_edit: bool,
     form: FormView,
     preview: Option<PreviewView>,
@@ -86,7 +87,12 @@ pub(crate) async fn show_guest_list(
     Id(id): Id<PerformanceId>,
     Query(query): Query<GuestListQuery>,
 ) -> Result<Response, Problem> {
-    let guests = guest_list::list(&organizer.context(), id).await?;
+    let context = organizer.context();
+    let guests = if is_still_scheduled(&organizer.load_performance(id)?) {
+        guest_list::list(&context, id).await?
+    } else {
+        guest_list::list_canceled(&context, id).await?
+    };
     let mut page = build_page(&organizer, id, guests, &FormState::default())?;
     let added = query.added.map(|count| organizer.localizer.count("guests-added", count));
     page.success = added.or_else(|| query.removed.map(|_yes| organizer.localizer.t("guests-removed")));
@@ -180,6 +186,7 @@ fn build_page(
         tickets: guests.iter().map(|guest| guest.tickets).sum(),
         arrived: guests.iter().map(ListedGuest::arrived).sum(),
         guests,
+        is_canceled: !is_still_scheduled(&details),
         can_edit: is_still_scheduled(&details)
             && organizer.is_allowed(Permission::EditOrders, Resource::Performance(id)),
         form: form.with_submit_label(localizer.t("guests-preview")),

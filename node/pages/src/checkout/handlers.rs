@@ -20,7 +20,7 @@ use marquee_services::sales::input::Contact;
 use marquee_views::checkout::links::selection_path;
 use serde::Deserialize;
 
-use super::access::{checkout_proof_cookie, grant_booking, previous_attempt, redirect_to_booking};
+use super::access::{checkout_proof_cookie, grant_booking, redirect_to_booking};
 use super::attendees::submitted_names;
 use super::basket::{Basket, BasketLookup, checkout_path, parse_holds};
 use super::basket_cookie::BasketCookie;
@@ -28,6 +28,7 @@ use super::choices::{apply_choices, refresh_prices, share_codes};
 use super::form::{CheckoutForm, Feedback};
 use super::gift_cards::remembered_cards;
 use super::page::{render_checkout, render_expired};
+use super::retry::restore_attempt;
 use crate::exchanges::review::open_checkout;
 use crate::site::busy_form::needs_error_page;
 use crate::site::page_context::{PageContext, PostedForm, redirect_to};
@@ -121,10 +122,7 @@ pub(crate) async fn show_checkout(
         form.email = buyer.email;
         form.name = buyer.name;
     }
-    if let Some(order) = previous_attempt(&page_context, id, hold)? {
-        form.email = order.buyer.email;
-        form.name = order.buyer.name;
-    }
+    restore_attempt(&page_context, &basket, &mut form)?;
     let feedback = match query.full.as_str() {
         "" => Feedback::default(),
         _set => Feedback::rejected(page_context.texts(), &Problem::new(kinds::BASKET_LIMIT), &basket),
@@ -337,7 +335,10 @@ pub(crate) async fn release_hold(
         return release(&page_context, &basket, &earlier, &checkout_path(&[line.id])).await;
     }
     let released: Vec<HoldId> = basket.set_of(line).iter().map(|line| line.id).collect();
-    let next = if remove.is_some() {
+    let next = if page_context.app.selling.is_waitlist_offer(line.hold.performance, line.id)? {
+        // That page confirms that the party has left the list.
+        format!("/waitlist/{}", line.hold.performance)
+    } else if remove.is_some() {
         checkout_path(basket.ids().into_iter().find(|hold| !released.contains(hold)).as_slice())
     } else if let Some(replacement) = &line.hold.exchange {
         format!("/bookings/{}/exchange", replacement.order)

@@ -15,4 +15,5 @@ mod lines;
 mod page;
 mod quantities;
 mod repeats;
+mod retry;
 mod savings;

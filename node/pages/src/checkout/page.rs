@@ -70,6 +70,8 @@ struct CheckoutPage {
     /// Set for an exchange, which takes no buyer details and no choices.
     exchange: Option<ExchangeReview>,
     is_phone_order: bool,
+    /// Whether the hold is a waitlist offer. Releasing it ends the party's entry.
+    is_offer: bool,
     can_change: bool,
     lines: Vec<LineView>,
     donation: Option<DonationView>,
@@ -256,7 +258,8 @@ async fn build_page(
     let order_lines: Vec<_> = priced.iter().flat_map(hold_lines).cloned().collect();
     let total: i64 = priced.iter().map(Hold::total).sum();
     let amount_due = cards.rest;
-    let frame = page_context.event_layout(NavItem::Events, &details.event);
+    let mut frame = page_context.event_layout(NavItem::Events, &details.event);
+    frame.checkout = Some(basket.id);
     let program = if frame.is_marketplace() {
         format!("/venues/{}", details.performance.venue)
     } else {
@@ -295,6 +298,7 @@ async fn build_page(
         ),
         exchange: ExchangeReview::new(page_context, hold, false)?,
         is_phone_order: hold.is_reservation(),
+        is_offer: selling.is_waitlist_offer(hold.performance, basket.id)?,
         can_change: can_change(hold),
         lines,
         donation: DonationView::new(page_context, basket, form, &feedback),

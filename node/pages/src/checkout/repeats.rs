@@ -1,7 +1,7 @@
 //! The question whether a second choice of a performance, package or card adds to the first or replaces it.
 //!
 //! A buyer who goes back and chooses again usually means to replace. Browsers do not submit the order until the buyer has
-//! answered. The form carries the answer, so a new visit to the checkout asks again.
+//! answered. The form carries the answer, and the holds do not store it.
 
 use marquee_ledger::HoldId;
 use marquee_texts::Texts;
@@ -41,7 +41,7 @@ impl RepeatedChoice {
             let latest = basket.set_of(line);
             let together = [earlier.as_slice(), latest.as_slice()].concat();
             covered.extend(together.iter().map(|line| line.id));
-            let field = format!("keep_all.{}", line.id);
+            let field = confirmation_field(line);
             questions.push(Self {
                 hold: line.id,
                 earlier_holds: format_holds(&earlier.iter().map(|line| line.id).collect::<Vec<_>>()),
@@ -58,6 +58,11 @@ impl RepeatedChoice {
         }
         questions
     }
+}
+
+/// Returns the name of the checkbox that confirms `line` together with its earlier choices.
+pub(super) fn confirmation_field(line: &BasketLine) -> String {
+    format!("keep_all.{}", line.id)
 }
 
 /// Returns the price of `lines` without extras, after the number of tickets if `product` is a single performance.

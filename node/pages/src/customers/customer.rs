@@ -165,18 +165,22 @@ pub(crate) async fn submit_contact(
     posted: PostedForm<FormValues>,
 ) -> Result<Response, Problem> {
     let context = organizer.context();
-    let field = |name: &str| posted.form.contains(name).then(|| posted.form.get(name));
-    let [phone, address, note] = FIELD_NAMES.map(field);
-    let result = match contacts::parse_contact(phone.as_deref(), address.as_deref(), note.as_deref()) {
-        Ok(contact) => {
-            let edit = CustomerEdit { name: field("name"), contact, ..CustomerEdit::default() };
-            actions::edit_customer(&context, None, path.0, edit).await
+    let customer = contacts::load_customer(&context, path.0, Permission::ViewOrders).await?;
+    let mut form_state = FormState::from_submission(&posted).merged_with(&stored_values(&customer));
+    if !form_state.has_conflict() {
+        let field = |name: &str| form_state.fields.contains(name).then(|| form_state.fields.get(name));
+        let name = field("name");
+        let [phone, address, note] = FIELD_NAMES.map(field);
+        let result = match contacts::parse_contact(phone.as_deref(), address.as_deref(), note.as_deref()) {
+            Ok(contact) => {
+                let edit = CustomerEdit { name, contact, ..CustomerEdit::default() };
+                actions::edit_customer(&context, None, path.0, edit).await
+            }
+            Err(invalid) => Err(invalid),
+        };
+        if form_state.record_result(result, first_pointer_segment)?.is_some() {
+            return Ok(redirect_to(&path.1));
         }
-        Err(invalid) => Err(invalid),
-    };
-    let mut form_state = FormState::from_submission(&posted);
-    if form_state.record_result(result, first_pointer_segment)?.is_some() {
-        return Ok(redirect_to(&path.1));
     }
     let page = build_page(&organizer, path, &page, Some(&form_state)).await?;
     organizer.show_rejected_form(&form_state, &page)
@@ -257,8 +261,7 @@ async fn build_page(
     let may_have_consent = consents.iter().any(|consent| consent.is_granted() || !gaps.is_empty());
     let zone = last_zone(organizer, &totals);
     let contact = records.contact();
-    let values = FIELD_NAMES.into_iter().zip(contact.texts()).chain([("name", customer.name.as_str())]);
-    let stored = FormState::from_fields(FormValues::from_pairs(values));
+    let stored = FormState::for_edit(stored_values(&customer));
     Ok(CustomerPage {
         frame: page_context.layout(NavItem::Organize),
         trail: list_trail(localizer),
@@ -357,6 +360,13 @@ fn open_balances(localizer: &Localizer, orders: &[Order]) -> Vec<(String, String
     }
     let open = sums.into_iter().filter(|(_kind, sum)| *sum > 0);
     open.map(|((key, currency), sum)| (localizer.t(key), localizer.format_money(sum, currency))).collect()
+}
+
+fn stored_values(customer: &CustomerProfile) -> FormValues {
+    let contact = customer.records.contact();
+    let mut values = FormValues::from_pairs(FIELD_NAMES.into_iter().zip(contact.texts()));
+    values.push("name", customer.name.as_str());
+    values
 }
 
 fn contact_form(localizer: &Localizer, path: &str, form_state: &FormState) -> FormView {

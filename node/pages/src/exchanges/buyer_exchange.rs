@@ -17,11 +17,12 @@ use marquee_services::holds::use_cases;
 use marquee_services::holds::use_cases::ExchangeInput;
 use marquee_services::orders::access;
 use marquee_services::orders::access::ActingAs;
+use marquee_services::orders::remote_records::RemoteRecords;
 use marquee_services::problem::{Problem, kinds};
 use marquee_services::sales::PerformanceDetails;
 use marquee_state::catalog::entity::Performance;
 use marquee_state::catalog::seat_map::SeatFlags;
-use marquee_views::catalog::display_text::format_line_item;
+use marquee_views::catalog::display_text::{format_line_item, with_attendee};
 use marquee_views::exchanges::body;
 use marquee_views::packages::pass_wording::pass_key;
 
@@ -281,12 +282,13 @@ impl<'v> ExchangeFlow<'v> {
         let allowed = exchangeable_tickets(self.page_context, self.order, self.party())?;
         let current = self.current_performance()?;
         let hall = selling.seat_map(&current.performance)?;
+        let attendees = RemoteRecords::none().attendees(selling, self.order)?;
         let tickets = allowed.into_iter().map(|index| {
             let item =
                 format_line_item(texts, &hall, &current.performance.sale, &self.order.tickets[index].place);
             ChoiceView {
                 value: index.to_string(),
-                label: item.place,
+                label: with_attendee(&item.place, attendees.get(index)),
                 note: format!("{} · {}", item.kind, item.price),
                 is_chosen: choices.tickets.is_empty() || choices.tickets.contains(&index),
             }

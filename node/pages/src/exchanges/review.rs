@@ -8,10 +8,12 @@ use marquee_ledger::command::{Holder, PricedSeat, Secret};
 use marquee_ledger::money::quote::Payout;
 use marquee_ledger::money::{PurchaseView, RefundPreview};
 use marquee_ledger::orders::history::Actor;
+use marquee_ledger::tickets::attendees::Attendees;
 use marquee_ledger::{BookingNumber, Hold, HoldId, Order, OrderId, PerformanceId};
+use marquee_services::orders::remote_records::RemoteRecords;
 use marquee_services::problem::Problem;
 use marquee_texts::{FormattedTime, Texts};
-use marquee_views::catalog::display_text::{LineItem, format_line_item};
+use marquee_views::catalog::display_text::{LineItem, format_line_item, with_attendee};
 use marquee_views::catalog::start_text::format_start;
 use marquee_views::gift_cards::wording::describe_card_refunds;
 use marquee_views::orders::order_summary::SummaryRow;
@@ -73,23 +75,26 @@ impl ExchangeReview {
         let Some(replacement) = hold.exchange.as_deref() else { return Ok(None) };
         let found = page_context.app.selling.order_with_receipt(replacement.order)?;
         let old = found.ok_or_else(|| Problem::not_found("order"))?.order;
-        let replaced = replacement.indices().into_iter().filter_map(|index| old.tickets.get(index));
+        // A payment link does not open the booking, so it shows no names.
+        let attendees = if is_staff || replacement.by == Actor::Buyer {
+            RemoteRecords::none().attendees(&page_context.app.selling, &old)?
+        } else {
+            Attendees::default()
+        };
+        let replaced = replacement.indices().into_iter();
+        let replaced =
+            replaced.filter_map(|index| Some((&old.tickets.get(index)?.place, attendees.get(index))));
+        let inherited = replacement.tickets.iter().map(|ticket| attendees.get(ticket.index.into()));
         let target = page_context.app.selling.performance_or_draft(hold.performance);
         let names_event = target.is_some_and(|target| target.event != old.event);
         let sides = [
-            TicketGroup::new(
-                page_context,
-                "exchange-old",
-                old.performance,
-                names_event,
-                replaced.map(|ticket| &ticket.place),
-            )?,
+            TicketGroup::new(page_context, "exchange-old", old.performance, names_event, replaced)?,
             TicketGroup::new(
                 page_context,
                 "exchange-new",
                 hold.performance,
                 names_event,
-                hold.places.iter(),
+                hold.places.iter().zip(inherited),
             )?,
         ];
         let texts = page_context.texts();
@@ -136,12 +141,13 @@ impl ExchangeReview {
 }
 
 impl TicketGroup {
+    /// `seats` come with their attendees.
     fn new<'s>(
         page_context: &PageContext,
         heading: &str,
         performance: PerformanceId,
         names_event: bool,
-        seats: impl Iterator<Item = &'s PricedSeat>,
+        seats: impl Iterator<Item = (&'s PricedSeat, Option<&'s str>)>,
     ) -> Result<Self, Problem> {
         let selling = &page_context.app.selling;
         let texts = page_context.texts();
@@ -162,7 +168,10 @@ impl TicketGroup {
                 page_context.app.now_ms(),
             ),
             tickets: seats
-                .map(|seat| format_line_item(texts, &hall, &details.performance.sale, seat))
+                .map(|(seat, attendee)| {
+                    let line = format_line_item(texts, &hall, &details.performance.sale, seat);
+                    LineItem { place: with_attendee(&line.place, attendee), ..line }
+                })
                 .collect(),
         })
     }

@@ -66,8 +66,13 @@ impl ExchangeFlow<'_> {
                 .map_or_else(|| run.all().cloned().collect(), |picker| picker.performances.clone());
             (picker, targets)
         };
-        let dates =
+        let mut dates: Vec<ChoiceView> =
             targets.iter().map(|target| self.describe(choices, current, target, picker.as_ref())).collect();
+        if picker.is_none()
+            && let [only] = dates.as_mut_slice()
+        {
+            only.is_chosen = true;
+        }
         let path = format!("{}/exchange", self.back);
         (
             picker.map(|picker| DayPicker {
@@ -136,6 +141,13 @@ impl ExchangeFlow<'_> {
             sold_out_label(texts, &availability)
                 .or_else(|| left.map(|left| texts.count("places-left", left))),
         );
+        // A package's tickets are not exchanged at the single price.
+        if let Some(price) =
+            availability.starting_price().filter(|price| *price > 0 && !self.order.is_package())
+        {
+            let from = texts.cut_with("from-price", "price", texts.money(price, target.sale.currency));
+            notes.push([from.before, from.marked, from.after].concat());
+        }
         notes.retain(|note| !note.is_empty());
         let start = format_start(texts, target.schedule.starts_at_ms, &current.zone, app.now_ms());
         let is_on_heading = picker.is_some_and(|picker| picker.chosen.when.date == start.date);
@@ -143,7 +155,7 @@ impl ExchangeFlow<'_> {
             value: target.id.to_string(),
             label: if is_on_heading { start.time } else { start.text },
             note: notes.join(" · "),
-            is_chosen: target.id == choices.performance.unwrap_or(self.order.performance),
+            is_chosen: choices.performance == Some(target.id),
         }
     }
 }

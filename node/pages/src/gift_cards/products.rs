@@ -47,11 +47,11 @@ pub(crate) async fn show_products(
     let venue = organizer.load_venue(id)?;
     let products = list_products(&organizer.context(), id)?;
     let chosen = FormValues::from_query(&uri).get("product");
-    let values = match products.iter().find(|(id, _product)| id.to_string() == chosen) {
-        Some((id, product)) => stored_values(*id, product),
-        None => default_values(&organizer, &venue, !products.is_empty()),
+    let form = match products.iter().find(|(id, _product)| id.to_string() == chosen) {
+        Some((id, product)) => FormState::for_edit(stored_values(*id, product)),
+        None => FormState::from_fields(default_values(&organizer, &venue, !products.is_empty())),
     };
-    let mut page = build_page(&organizer, &venue, &FormState::from_fields(values))?;
+    let mut page = build_page(&organizer, &venue, &form)?;
     page.shows_form = products.is_empty() || !chosen.is_empty();
     organizer.render(&page)
 }
@@ -63,13 +63,18 @@ pub(crate) async fn submit_product(
 ) -> Result<Response, Problem> {
     let venue = organizer.load_venue(id)?;
     let mut form = FormState::from_submission(&posted);
+    let context = organizer.context();
+    let edited: Option<PerformanceId> = posted.form.get("product").parse().ok();
+    let products = list_products(&context, id)?;
+    if let Some((known, product)) = products.iter().find(|(known, _product)| Some(*known) == edited) {
+        form = form.merged_with(&stored_values(*known, product));
+    }
     let field_of = |pointer: &str| pointer.rsplit('/').next().unwrap_or_default().to_owned();
-    let currency = parse_currency(&normalize_currency_code(&posted.form.get("currency")));
-    if let Some(currency) = form.record_result(currency, field_of)?
-        && let Some(product) = parse_product(&posted.form, currency, &mut form.errors)
+    let currency = parse_currency(&normalize_currency_code(&form.fields.get("currency")));
+    if !form.has_conflict()
+        && let Some(currency) = form.record_result(currency, field_of)?
+        && let Some(product) = parse_product(&form.fields, currency, &mut form.errors)
     {
-        let context = organizer.context();
-        let edited = posted.form.get("product").parse().ok();
         let saved = save_product(&context, posted.idempotency_key(), id, edited, product).await;
         if form.record_result(saved, field_of)?.is_some() {
             return Ok(redirect_to(&products_path(id)));
@@ -152,8 +157,8 @@ fn stored_values(id: PerformanceId, product: &CardProduct) -> FormValues {
         ("name", product.name.clone()),
         ("currency", product.currency.to_string()),
         ("valid_days", product.valid_days.map(|days| days.to_string()).unwrap_or_default()),
-        ("on_sale", product.is_on_sale.to_string()),
     ]);
+    values.push_checkbox("on_sale", "true", product.is_on_sale);
     if let CardProductKind::GiftCard { ref suggested, min, max } = product.kind {
         values.push("kind", "gift_card");
         values.set_list("suggested_amounts", suggested.iter().copied().map(amount).collect());

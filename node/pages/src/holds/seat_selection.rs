@@ -15,7 +15,7 @@ use marquee_services::catalog::hall::HallMap;
 use marquee_services::holds::use_cases;
 use marquee_services::problem::{Problem, kinds};
 use marquee_services::sales::PerformanceDetails;
-use marquee_services::waitlist::use_cases::request_notification;
+use marquee_services::waitlist::use_cases::{awaits_notification, request_notification};
 use marquee_state::catalog::entity::Performance;
 use marquee_state::catalog::prices::PriceTable;
 use marquee_state::catalog::seat_map::SeatFlags;
@@ -37,8 +37,11 @@ use crate::payments::options::{describe_surcharge, payment_notice};
 use crate::pricing::code_link::{CodeLinkView, LinkedCode, offer_json};
 use crate::site::busy_form::needs_error_page;
 use crate::site::error_pages::ProblemView;
-use crate::site::page_context::{PageContext, PageLayout, PostedForm, random_token, redirect_to};
+use crate::site::page_context::{
+    PageContext, PageLayout, PostedForm, ok_within_timeout, random_token, redirect_to,
+};
 use crate::waiting_room::queue::redirect_to_queue;
+use crate::waitlist::offers::OwnEntry;
 use crate::waitlist::party_form::{PartyForm, party_size_max};
 
 #[derive(Template)]
@@ -66,12 +69,14 @@ struct PerformancePage {
     closed: Option<SalesClosedNotice>,
     /// Whether the notice in `closed` offers to join the waiting room.
     has_waiting_room: bool,
-    /// Whether the visitor has just joined the waitlist. `None` if no waitlist is offered.
+    /// Whether the visitor has joined the waitlist. `None` if no waitlist is offered.
     returns: Option<bool>,
     /// The largest party that can join the waitlist for offers. `None` if the list takes no parties.
     party_max: Option<u32>,
     /// The values of that list's form. `None` if the form is not shown.
     party: Option<PartyForm>,
+    /// Replaces that form if the visitor is already on the list.
+    own_entry: Option<OwnEntry>,
     /// Whether the venue's box office is selling offline. The map then shows the last known state.
     is_box_office_only: bool,
     payment_notice: Option<String>,
@@ -102,6 +107,13 @@ impl PerformancePage {
     fn offer_waitlist(&mut self, party: Option<PartyForm>) {
         if let Some((max, party)) = self.party_max.zip(party) {
             self.party = Some(PartyForm { quantity: party.quantity.min(max).max(1), ..party });
+        }
+    }
+
+    /// Looks up the visitor's entry, if the page would offer to join.
+    async fn find_own_entry(&mut self, page_context: &PageContext, id: PerformanceId) {
+        if self.party.is_some() {
+            self.own_entry = OwnEntry::find(page_context, id).await;
         }
     }
 
@@ -188,7 +200,13 @@ pub(crate) async fn show_seat_map(
     let is_counted =
         page.closed.is_none() && !page.is_box_office_only && returns.is_none() && party.is_none();
     page.offer_waitlist(party);
-    let returns = page.returns.map(|_no| returns.is_some());
+    page.find_own_entry(&page_context, id).await;
+    let mut has_joined = returns.is_some();
+    // Buyers reload the page before a sale opens, so it sends no query then.
+    if is_counted && page.returns.is_some() {
+        has_joined = ok_within_timeout(awaits_notification(&page_context.context(), id)).await == Some(true);
+    }
+    let returns = page.returns.map(|_no| has_joined);
     let mut response = page_context.render(&PerformancePage { returns, ..page })?;
     if is_counted {
         // The page cache renders without a user agent, which counts nothing, and records its own hits.
@@ -412,6 +430,7 @@ fn build_page(
         returns,
         party_max,
         party: party_max.filter(|_max| is_sold_out).map(|max| PartyForm::of_size(max.min(2))),
+        own_entry: None,
         is_box_office_only,
         payment_notice: payment_notice(page_context, &[id]).filter(|_notice| {
             !matches!(state, SaleState::BoxOffice | SaleState::Ended | SaleState::Cancelled)
@@ -592,6 +611,7 @@ pub(crate) async fn hold_best_available(
             if [kinds::NONE_SIDE_BY_SIDE.code, kinds::AREA_FULL.code].contains(&problem.code()) {
                 page.offer_waitlist(unseated_party(&page_context, id, &posted.form)?);
             }
+            page.find_own_entry(&page_context, id).await;
             let mut response = page_context.render_with_status(problem.status(), &page)?;
             if let Some(wait) = problem.into_response().headers_mut().remove(header::RETRY_AFTER) {
                 response.headers_mut().insert(header::RETRY_AFTER, wait);

@@ -12,6 +12,8 @@ use marquee_texts::Texts;
 use marquee_views::messaging::notification_text::{RenderedNotification, render_notification};
 use serde::Deserialize;
 
+use crate::back_office::forms::form::FormValues;
+use crate::back_office::forms::form_state::FormState;
 use crate::site::page_context::{NavItem, PageContext, PageLayout, PostedForm, format_age, redirect_to};
 
 /// Notifications per page.
@@ -28,6 +30,7 @@ struct NotificationsPage {
     items: Vec<NotificationItem>,
     next: Option<String>,
     choices: Vec<TopicCheckbox>,
+    original: String,
     stopped_sellers: Vec<StoppedSeller>,
 }
 
@@ -88,6 +91,7 @@ pub(crate) async fn list_notifications(
     let app = &page_context.app;
     let texts = page_context.texts();
     let opt_outs = load_seller_opt_outs(&page_context.context()).await?;
+    let unwanted = preferences::load_email_opt_outs(&page_context.context()).await?;
     let stopped_sellers: Vec<StoppedSeller> = opt_outs
         .into_iter()
         .map(|opt_out| StoppedSeller {
@@ -112,7 +116,8 @@ pub(crate) async fn list_notifications(
         latest: shown.first().map_or_else(String::new, |latest| latest.id.to_string()),
         items: items.collect(),
         next: last.and_then(encode_cursor).map(|cursor| format!("/account/notifications?cursor={cursor}")),
-        choices: topic_checkboxes(texts, preferences::load_email_opt_outs(&page_context.context()).await?),
+        choices: topic_checkboxes(texts, unwanted),
+        original: topic_values(unwanted).original(),
         stopped_sellers,
     })
 }
@@ -133,33 +138,26 @@ pub(crate) async fn mark_read(
     Ok(redirect_to("/account/notifications"))
 }
 
-/// Form with the e-mail preferences. Unchecked topics are absent.
-#[derive(Deserialize)]
-pub(crate) struct EmailPreferencesForm {
-    reminders: Option<String>,
-    news: Option<String>,
-    announcements: Option<String>,
-    returns: Option<String>,
+/// Returns the values of the form with the e-mail preferences.
+pub(crate) fn topic_values(unwanted: OptOuts) -> FormValues {
+    let wanted = Topic::ALL.into_iter().filter(|topic| !unwanted.has(*topic));
+    FormValues::from_pairs(wanted.map(|topic| (topic.name(), "on")))
 }
 
-impl EmailPreferencesForm {
-    pub(crate) fn opted_out_topics(&self) -> OptOuts {
-        let all = [
-            (Topic::Reminders, &self.reminders),
-            (Topic::News, &self.news),
-            (Topic::Announcements, &self.announcements),
-            (Topic::Returns, &self.returns),
-        ];
-        let none = OptOuts::default();
-        all.into_iter().fold(none, |unwanted, (topic, ticked)| unwanted.with(topic, ticked.is_none()))
-    }
+/// Applies the changes in the submitted e-mail preferences to the `current` opt-outs.
+pub(crate) fn read_opt_outs(submitted: FormValues, current: OptOuts) -> OptOuts {
+    let fields = FormState::from_fields(submitted).merged_with(&topic_values(current)).fields;
+    let none = OptOuts::default();
+    Topic::ALL.into_iter().fold(none, |unwanted, topic| unwanted.with(topic, !fields.contains(topic.name())))
 }
 
 /// Saves the e-mail preferences.
 pub(crate) async fn save_email_preferences(
     page_context: PageContext,
-    posted: PostedForm<EmailPreferencesForm>,
+    posted: PostedForm<FormValues>,
 ) -> Result<Response, Problem> {
-    preferences::save_email_opt_outs(&page_context.context(), posted.form.opted_out_topics()).await?;
+    let context = page_context.context();
+    let current = preferences::load_email_opt_outs(&context).await?;
+    preferences::save_email_opt_outs(&context, read_opt_outs(posted.form, current)).await?;
     Ok(redirect_to("/account/notifications?saved=yes#letters"))
 }

@@ -1,7 +1,5 @@
 //! `/account/preferences`: extra reminders, the mobile number, and SMS and push preferences.
 
-use std::collections::BTreeMap;
-
 use askama::Template;
 use axum::response::Response;
 use marquee_http::extract::Query;
@@ -13,6 +11,8 @@ use marquee_state::messages::{MessageStatus, Topic};
 use marquee_texts::Texts;
 use serde::Deserialize;
 
+use crate::back_office::forms::form::FormValues;
+use crate::back_office::forms::form_state::FormState;
 use crate::messaging::notifications::{SavedFlagQuery, topic_label};
 use crate::site::error_pages::ProblemView;
 use crate::site::page_context::{EmptyForm, NavItem, PageContext, PageLayout, PostedForm, redirect_to};
@@ -35,6 +35,7 @@ struct PreferencesPage {
     /// Whether the last SMS could not be delivered.
     is_unreached: bool,
     sections: Vec<CheckboxSection>,
+    original: String,
 }
 
 struct CheckboxSection {
@@ -61,17 +62,15 @@ pub(crate) async fn show_preferences(
 /// Saves the preferences.
 pub(crate) async fn save_preferences(
     page_context: PageContext,
-    posted: PostedForm<BTreeMap<String, String>>,
+    posted: PostedForm<FormValues>,
 ) -> Result<Response, Problem> {
+    let (profile, _messages) =
+        preferences::load_profile(&page_context.app, page_context.caller.caller().account()?)?;
+    let fields = FormState::from_submission(&posted).merged_with(&stored_values(&profile.preferences)).fields;
     let all = Channel::ALL.into_iter().flat_map(|channel| NotificationKind::ALL.map(|kind| (channel, kind)));
     let chosen = Preferences {
-        wanted: all
-            .filter(|(channel, kind)| posted.form.contains_key(&checkbox_name(*channel, *kind)))
-            .collect(),
-        reminders: ReminderLeadTime::ALL
-            .into_iter()
-            .filter(|lead| posted.form.contains_key(lead.name()))
-            .collect(),
+        wanted: all.filter(|(channel, kind)| fields.contains(&checkbox_name(*channel, *kind))).collect(),
+        reminders: ReminderLeadTime::ALL.into_iter().filter(|lead| fields.contains(lead.name())).collect(),
         language: page_context.texts().tag().to_owned(),
     };
     preferences::update_profile(&page_context.context(), ProfileChange::Prefer(chosen)).await?;
@@ -155,7 +154,14 @@ fn build_page(page_context: &PageContext) -> Result<PreferencesPage, Problem> {
         number,
         next_number,
         sections: sections.chain([reminder_section(texts, &profile.preferences)]).collect(),
+        original: stored_values(&profile.preferences).original(),
     })
+}
+
+fn stored_values(chosen: &Preferences) -> FormValues {
+    let wanted = chosen.wanted.iter().map(|(channel, kind)| checkbox_name(*channel, *kind));
+    let reminders = chosen.reminders.iter().map(|lead| lead.name().to_owned());
+    FormValues::from_pairs(wanted.chain(reminders).map(|name| (name, "on")))
 }
 
 fn channel_section(texts: Texts, channel: Channel, chosen: &Preferences) -> CheckboxSection {

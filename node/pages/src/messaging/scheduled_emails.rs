@@ -17,7 +17,9 @@ use marquee_views::messaging::bodies::{audience_name, format_time_of_day};
 use serde::Deserialize;
 
 use crate::back_office::access::OrganizerContext;
-use crate::back_office::forms::form::{FieldErrors, FormValues};
+use crate::back_office::forms::edits::ORIGINAL;
+use crate::back_office::forms::form::{Field, FieldErrors, FieldOption, FormValues};
+use crate::back_office::forms::form_state::FormState;
 use crate::back_office::view_models::Breadcrumb;
 use crate::site::error_pages::ProblemView;
 use crate::site::page_context::{NavItem, PageLayout, PostedForm, random_token, redirect_to};
@@ -42,6 +44,7 @@ struct ScheduledEmailFormView {
     id: String,
     /// Idempotency key, so that repeated clicks create only one message.
     request: String,
+    original: String,
     text: String,
     reply_to: String,
     days: String,
@@ -100,7 +103,8 @@ pub(crate) async fn list_scheduled_emails(
             ("performance", query.performance),
         ])
     } else {
-        message_to_fields(&organizer_messages::find_message(&context, id, &query.change)?)
+        let message = organizer_messages::find_message(&context, id, &query.change)?;
+        FormState::for_edit(message_to_fields(&message)).fields
     };
     let page = build_page(&organizer, &event, &fields).await?;
     organizer.render(&ScheduledEmailsPage { is_saved: query.saved.is_some(), ..page })
@@ -134,16 +138,39 @@ pub(crate) async fn submit_scheduled_email(
 ) -> Result<Response, Problem> {
     let event = organizer.load_event(id)?;
     let secret = posted.derive_token().0;
-    match save_or_delete(&organizer, id, &posted.form, secret).await {
+    let mut form = FormState::from_submission(&posted);
+    if let Ok(message) = organizer_messages::find_message(&organizer.context(), id, &posted.form.get("id")) {
+        form = form.merged_with(&message_to_fields(&message));
+    }
+    let mut result = form.check_conflicts(&organizer.localizer, || labeled_fields(&organizer, id));
+    if result.is_ok() {
+        result = save_or_delete(&organizer, id, &form.fields, secret).await;
+    }
+    match result {
         Ok(()) => Ok(redirect_to(&format!("/organizer/events/{id}/messages?saved=yes"))),
         Err(problem) if problem.status().is_server_error() => Err(problem),
         Err(problem) => {
             let view = Some(ProblemView::new(&problem));
             let page =
-                ScheduledEmailsPage { problem: view, ..build_page(&organizer, &event, &posted.form).await? };
+                ScheduledEmailsPage { problem: view, ..build_page(&organizer, &event, &form.fields).await? };
             organizer.render_with_status(problem.status(), &page)
         }
     }
+}
+
+/// Returns the fields that can conflict. The others have only two values.
+fn labeled_fields(organizer: &OrganizerContext, event: EventId) -> Vec<Field> {
+    let localizer = &organizer.localizer;
+    let categories = event_price_categories(&organizer.app.replica.catalog_cache().read(), event);
+    let options =
+        categories.into_iter().map(|category| FieldOption::new(category.key, category.name)).collect();
+    vec![
+        Field::text("text", localizer.t("org-announcement-text")),
+        Field::text("reply_to", localizer.t("org-announcement-reply")),
+        Field::text("days", localizer.t("org-timed-days")),
+        Field::text("time", localizer.t("org-timed-time")),
+        Field { options, ..Field::with_kind("checks", "category", localizer.t("org-timed-categories")) },
+    ]
 }
 
 async fn save_or_delete(
@@ -212,6 +239,7 @@ async fn build_page(
         form: ScheduledEmailFormView {
             id: fields.get("id"),
             request: random_token(),
+            original: fields.get(ORIGINAL),
             text: fields.get("text"),
             reply_to: fields.get("reply_to"),
             days: fields.get("days"),

@@ -14,8 +14,9 @@ use marquee_services::messaging::email_preferences::{self, SELLER_TOPICS, Unsubs
 use marquee_services::problem::{Problem, kinds};
 use marquee_state::messages::{OptOutScope, OptOuts};
 
+use crate::back_office::forms::form::FormValues;
 use crate::messaging::notifications::{
-    EmailPreferencesForm, TopicCheckbox, topic_checkboxes as listed, topic_label,
+    TopicCheckbox, read_opt_outs, topic_checkboxes as listed, topic_label, topic_values,
 };
 use crate::site::page_context::{NavItem, PageContext, PageLayout};
 
@@ -31,6 +32,7 @@ struct UnsubscribePage {
     is_for_seller: bool,
     saved: bool,
     choices: Vec<TopicCheckbox>,
+    original: String,
 }
 
 /// Asks the visitor to confirm unsubscribing from the e-mail's topic.
@@ -52,13 +54,12 @@ pub(crate) async fn submit_unsubscribe(
 ) -> Result<Response, Problem> {
     let link = parse_unsubscribe_token(&page_context, &token)?;
     let replica = &page_context.app.replica;
-    let chooses = form_urlencoded::parse(&body).any(|(name, _value)| name == "choices");
-    let unwanted = if chooses {
-        let form: EmailPreferencesForm = serde_urlencoded::from_bytes(&body)
-            .map_err(|error| Problem::new(kinds::INVALID_BODY).detail(error.to_string()))?;
-        email_preferences::set_opt_outs(replica, link.at, OptOutScope::Reader, form.opted_out_topics())
-            .await?;
-        form.opted_out_topics()
+    let form = FormValues::from_pairs(form_urlencoded::parse(&body));
+    let unwanted = if form.contains("choices") {
+        let chosen =
+            read_opt_outs(form, email_preferences::fetch_opt_outs(replica, link.at, link.account).await?);
+        email_preferences::set_opt_outs(replica, link.at, OptOutScope::Reader, chosen).await?;
+        chosen
     } else {
         email_preferences::unsubscribe(replica, link.at, link.topic).await?;
         email_preferences::fetch_opt_outs(replica, link.at, link.account).await?
@@ -99,5 +100,6 @@ fn render_page(
         is_wanted: !unwanted.has(link.topic),
         saved,
         choices,
+        original: topic_values(unwanted).original(),
     })
 }

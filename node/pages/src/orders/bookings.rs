@@ -1,12 +1,14 @@
-//! `/bookings`: the visitor's purchases and tickets received by transfer.
+//! `/bookings`: the visitor's purchases, tickets received by transfer, and waitlist entries.
 
 use std::collections::BTreeSet;
 
 use askama::Template;
+use axum::http::HeaderMap;
 use axum::response::Response;
 use marquee_http::extract::{Pagination, encode_cursor};
 use marquee_ledger::orders::order::TicketStatus;
-use marquee_ledger::{Order, OrderId};
+use marquee_ledger::waitlist::EntryStatus;
+use marquee_ledger::{Order, OrderId, PerformanceId};
 use marquee_services::orders::account_lists::{GROUP_TIMEOUT, OrderFilter, OrderPage};
 use marquee_services::orders::lifecycle::OrderWithReceipt;
 use marquee_services::orders::purchases::current_total;
@@ -14,14 +16,18 @@ use marquee_services::orders::remote_records::RemoteRecords;
 use marquee_services::problem::Problem;
 use marquee_services::sales::PerformanceDetails;
 use marquee_services::transfers::offers::tickets_transferred_to;
+use marquee_services::waitlist::use_cases::own_entries;
 use marquee_texts::FormattedTime;
 use marquee_views::catalog::display_text::format_venue;
 use marquee_views::catalog::start_text::format_start;
 use marquee_views::orders::purchase_details::{ItemState, PurchaseDetails, PurchaseItem};
+use marquee_views::payments::failure_text::is_failed_attempt;
+use marquee_views::waitlist::links::entry_path;
 
 use crate::orders::booking::{StatusBadge, order_status_badge};
 use crate::site::page_context::{NavItem, PageContext, PageLayout};
 use crate::transfers::received_ticket::ticket_status_badge;
+use crate::transfers::remembered_tickets::RememberedTickets;
 
 /// Bookings per page. Pages are fetched by purchase date, so they are large to make it likely that the first
 /// one includes the next performance.
@@ -33,6 +39,8 @@ const UPCOMING_GRACE_MS: u64 = 4 * 3_600_000;
 #[template(path = "orders/bookings.html")]
 struct BookingsPage {
     frame: PageLayout,
+    /// The account's waitlist entries and offers, soonest first.
+    waiting: Vec<BookingCard>,
     /// Upcoming bookings, soonest first.
     cards: Vec<BookingCard>,
     /// Past and cancelled bookings, most recent first.
@@ -42,11 +50,11 @@ struct BookingsPage {
     is_partial: bool,
     /// Whether guests can recover their bookings by e-mail.
     sends_mail: bool,
-    /// Whether this browser remembers guest bookings.
+    /// Whether this browser remembers guest bookings or received tickets.
     can_forget: bool,
 }
 
-/// A purchase, or a ticket received by transfer.
+/// A purchase, a ticket received by transfer, or a waitlist entry.
 struct BookingCard {
     href: String,
     title: String,
@@ -55,7 +63,7 @@ struct BookingCard {
     /// The ticket count, or the sender of a transferred ticket.
     tickets: String,
     status: StatusBadge,
-    /// The total after refunds. Empty for a transferred ticket.
+    /// The total after refunds. Empty unless the card is a purchase.
     total: String,
     starts_at_ms: u64,
     /// Whether there is a valid or pending ticket for a performance that is not over.
@@ -64,7 +72,11 @@ struct BookingCard {
 
 /// Lists the signed-in account's bookings and the guest bookings that this browser remembers: upcoming ones
 /// first, then past ones.
-pub(crate) async fn list_bookings(page_context: PageContext, page: Pagination) -> Result<Response, Problem> {
+pub(crate) async fn list_bookings(
+    page_context: PageContext,
+    page: Pagination,
+    headers: HeaderMap,
+) -> Result<Response, Problem> {
     let app = &page_context.app;
     let account = page_context.caller.caller().account_id();
     let before = page.decode_cursor::<OrderId>()?;
@@ -94,6 +106,17 @@ pub(crate) async fn list_bookings(page_context: PageContext, page: Pagination) -
     let ids = if before.is_none() { page_context.remembered.order_ids() } else { Vec::new() };
     let (remembered, is_partial) = Box::pin(load_guest_purchases(&page_context, &ids)).await?;
     purchases.extend(remembered);
+    purchases.retain(|orders| !orders.iter().all(is_failed_attempt));
+    let mut is_partial = is_partial || found.is_partial();
+    let tickets = RememberedTickets::from_headers(&headers);
+    let mut waiting = Vec::new();
+    if before.is_none() {
+        let (received, is_incomplete) = Box::pin(load_guest_tickets(&page_context, &tickets)).await;
+        all.extend(received);
+        let entries = Box::pin(load_waitlist_entries(&page_context)).await;
+        is_partial |= is_incomplete || entries.is_none();
+        waiting = entries.unwrap_or_default();
+    }
     all.extend(purchases.into_iter().filter_map(|orders| BookingCard::from_purchase(&page_context, orders)));
     let (mut cards, mut past): (Vec<BookingCard>, Vec<BookingCard>) =
         all.into_iter().partition(|card| card.is_upcoming);
@@ -101,12 +124,13 @@ pub(crate) async fn list_bookings(page_context: PageContext, page: Pagination) -
     past.sort_by_key(|card| std::cmp::Reverse(card.starts_at_ms));
     page_context.render(&BookingsPage {
         frame: page_context.layout(NavItem::Bookings),
+        waiting,
         cards,
         past,
         next: found.next.and_then(encode_cursor).map(|cursor| format!("/bookings?cursor={cursor}")),
-        is_partial: found.is_partial() || is_partial,
+        is_partial,
         sends_mail: app.settings().cluster.mail.is_enabled(),
-        can_forget: !ids.is_empty(),
+        can_forget: !ids.is_empty() || !tickets.order_ids().is_empty(),
     })
 }
 
@@ -133,7 +157,60 @@ async fn load_guest_purchases(
     Ok((purchases, page.is_partial()))
 }
 
+/// Loads the remembered tickets that this browser still holds. Also returns whether any is unavailable.
+async fn load_guest_tickets(
+    page_context: &PageContext,
+    tickets: &RememberedTickets,
+) -> (Vec<BookingCard>, bool) {
+    let app = &page_context.app;
+    let ids = tickets.order_ids();
+    let found = app.replica.context().reachable_orders(app.replica.id(), &ids, GROUP_TIMEOUT).await;
+    let orders =
+        found.orders.into_iter().map(|(order, receipt)| OrderWithReceipt { order, receipt }).collect();
+    let mut page = OrderPage { orders, unavailable: found.unavailable, next: None };
+    let records = RemoteRecords::for_page(&app.replica, &mut page).await;
+    let mut cards = Vec::new();
+    for stored in &page.orders {
+        for index in tickets.held_indices(&app.selling, &stored.order) {
+            cards.extend(BookingCard::from_transfer(page_context, &stored.order, &records, index));
+        }
+    }
+    (cards, page.is_partial())
+}
+
+/// Returns `None` if the entries are unavailable.
+async fn load_waitlist_entries(page_context: &PageContext) -> Option<Vec<BookingCard>> {
+    let context = page_context.context();
+    let entries = tokio::time::timeout(GROUP_TIMEOUT, own_entries(&context, None)).await.ok()?.ok()?;
+    let mut cards: Vec<BookingCard> = entries
+        .iter()
+        .filter_map(|(id, status)| BookingCard::from_entry(page_context, *id, status))
+        .collect();
+    cards.sort_by_key(|card| card.starts_at_ms);
+    Some(cards)
+}
+
 impl BookingCard {
+    fn from_entry(page_context: &PageContext, id: PerformanceId, status: &EntryStatus) -> Option<Self> {
+        let texts = page_context.texts();
+        let details = &page_context.app.selling.performance_details(id)?;
+        let (key, name, kind) = match status.hold {
+            Some(_) => ("offered", "waitlist-status-offered", "warn"),
+            None => ("waiting", "waitlist-status-waiting", ""),
+        };
+        Some(Self {
+            href: entry_path(id, status.entry.token()),
+            title: details.event.facts.title.clone(),
+            when: format_start_time(page_context, details),
+            venue: format_venue(details),
+            tickets: texts.count("tickets", usize::from(status.entry.party.size)),
+            status: StatusBadge { key, name: texts.t(name), kind },
+            total: String::new(),
+            starts_at_ms: details.performance.schedule.starts_at_ms,
+            is_upcoming: true,
+        })
+    }
+
     /// Returns `None` if this node knows none of the performances.
     fn from_purchase(page_context: &PageContext, orders: Vec<Order>) -> Option<Self> {
         let texts = page_context.texts();

@@ -20,6 +20,8 @@ use crate::site::page_context::{PageContext, PostedForm, random_token, redirect_
 
 /// The data of the thank-you notice.
 pub(crate) struct Confirmation {
+    /// Whether the order replaces other tickets.
+    pub(crate) is_exchange: bool,
     /// The recipient of the tickets. `None` if this site sends no e-mail.
     pub(crate) email: Option<String>,
     /// The idempotency token of the correction form, if the visitor can use it.
@@ -44,6 +46,7 @@ impl Confirmation {
         let is_mailed =
             page_context.app.settings().cluster.mail.is_enabled() && !order.buyer.email.is_empty();
         Some(Self {
+            is_exchange: order.replacement().is_some(),
             email: is_mailed.then(|| order.buyer.email.clone()),
             request: can_correct(page_context, order).then(random_token),
         })

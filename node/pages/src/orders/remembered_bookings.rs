@@ -15,6 +15,7 @@ use marquee_services::sales::SalesService;
 
 use super::booking::access::find_token;
 use crate::site::page_context::{EmptyForm, PageContext, PostedForm, redirect_to};
+use crate::transfers::remembered_tickets::RememberedTickets;
 
 /// Order ids with their unverified tokens, the most recently added first.
 pub(crate) struct RememberedBookings(Vec<(OrderId, Secret)>);
@@ -98,9 +99,10 @@ pub(crate) fn remember(page_context: &PageContext, order: &Order) -> Option<Head
     bookings_cookie::set_cookie_header(&page_context.app, &remembered.encode_with(order.id, token))
 }
 
-/// Removes the listed bookings and their tokens from this browser.
+/// Removes the listed bookings and received tickets, with their tokens, from this browser.
 pub(crate) async fn forget_bookings(
     page_context: PageContext,
+    headers: HeaderMap,
     _posted: PostedForm<EmptyForm>,
 ) -> Result<Response, Problem> {
     let list = cookies::set_path_cookie_header(&page_context.app, BOOKINGS_COOKIE, "", BOOKINGS_PATH, 0);
@@ -110,7 +112,8 @@ pub(crate) async fn forget_bookings(
         .into_iter()
         .filter_map(|id| page_context.expired_order_cookie(id));
     let mut response = redirect_to("/bookings");
-    for cookie in tokens.chain(list) {
+    let tickets = RememberedTickets::from_headers(&headers).expired_cookies(&page_context);
+    for cookie in tokens.chain(list).chain(tickets) {
         response.headers_mut().append(header::SET_COOKIE, cookie);
     }
     Ok(response)

@@ -21,6 +21,10 @@ use marquee_state::organizations::{
 use marquee_state::sanitize::parse_percent;
 use serde::Deserialize;
 
+use crate::back_office::forms::form::{Field, FormValues};
+use crate::back_office::forms::form_state::FormState;
+use crate::back_office::localizer::Localizer;
+use crate::site::error_pages::ProblemView;
 use crate::site::page_context::{
     NavItem, PageContext, PageLayout, PostedForm, ok_within_timeout, redirect_to,
 };
@@ -33,6 +37,7 @@ const PAGE_SIZE: usize = 25;
 #[template(path = "organizations/operator_organizations.html")]
 struct OrganizationsPage {
     frame: PageLayout,
+    problem: Option<ProblemView>,
     search: String,
     rows: Vec<OrganizationRow>,
     /// The cursor of the next page.
@@ -55,14 +60,13 @@ struct OrganizationRow {
     decisions: Vec<(&'static str, &'static str)>,
     has_own_fee: bool,
     fee_percent: String,
-    fee_fixed: u32,
+    fee_fixed: String,
     /// The message key that names the account on which the organization sells.
     payouts: &'static str,
-    controls: OperatorControls,
+    fee_form: FormValues,
+    controls_form: FormValues,
+    is_frozen: bool,
     catalog_kib: u64,
-    /// The organization's own quota with its unit, or empty.
-    quota: String,
-    imported_emails: String,
     /// The id and title of each event that is taken down.
     taken_down: Vec<(EventId, String)>,
 }
@@ -72,22 +76,6 @@ struct OrganizationRow {
 pub(crate) struct SearchQuery {
     #[serde(default)]
     q: String,
-}
-
-/// A change to one organization. `action` is a status, `fee`, `default-fee` or `controls`. With `take-down` or
-/// `restore`, `id` names an event.
-#[derive(Default, Deserialize)]
-#[serde(default)]
-pub(crate) struct ChangeForm {
-    id: String,
-    action: String,
-    percent: String,
-    fixed: String,
-    refunds_frozen: Option<String>,
-    exports_frozen: Option<String>,
-    may_use_operator_account: Option<String>,
-    quota: String,
-    imported_emails: String,
 }
 
 /// Lists the organizations that match the search: pending ones first, oldest first.
@@ -119,55 +107,118 @@ pub(crate) async fn list_organizations(
     let next = (position < ids.len()).then_some(position).and_then(encode_cursor);
     page_context.render(&OrganizationsPage {
         frame: page_context.layout(NavItem::Cluster),
+        problem: None,
         search: q,
         rows,
         next,
     })
 }
 
-/// Applies a change, and shows the organization or event.
+/// Applies a change, and shows the organization or event. The field `action` is a status, `fee`, `default-fee` or
+/// `controls`. With `take-down` or `restore`, `id` names an event.
 pub(crate) async fn change_organization(
     page_context: PageContext,
-    posted: PostedForm<ChangeForm>,
+    posted: PostedForm<FormValues>,
 ) -> Result<Response, Problem> {
-    let form = &posted.form;
-    if let action @ ("take-down" | "restore") = form.action.as_str() {
-        let event: EventId = form.id.parse().map_err(|_no_id| Problem::not_found("event"))?;
+    let action = posted.form.get("action");
+    let id = posted.form.get("id");
+    if matches!(action.as_str(), "take-down" | "restore") {
+        let event: EventId = id.parse().map_err(|_no_id| Problem::not_found("event"))?;
         moderation::set_takedown(&page_context.context(), event, action == "take-down").await?;
         return Ok(redirect_to(&format!("/organizer/events/{event}")));
     }
-    let id: OrganizationId = form.id.parse().map_err(|_no_id| Problem::not_found("organization"))?;
-    let location = format!("{}?q={id}", routes::OPERATOR_ORGANIZATIONS.path);
-    if form.action == "controls" {
-        moderation::set_controls(&page_context.context(), id, parse_controls(form)?).await?;
-        return Ok(redirect_to(&location));
-    }
-    let edit = match (OrganizationStatus::from_name(&form.action), form.action.as_str()) {
+    let id: OrganizationId = id.parse().map_err(|_no_id| Problem::not_found("organization"))?;
+    let edit = match (OrganizationStatus::from_name(&action), action.as_str()) {
         (Some(status), _) => Edit::Status(status),
-        (None, "fee") => Edit::Fee(Some(parse_fee(&form.percent, &form.fixed)?)),
         (None, "default-fee") => Edit::Fee(None),
+        (None, "fee" | "controls") => return Box::pin(save_form(&page_context, id, &posted)).await,
         (None, _) => {
             return Err(Problem::invalid("/action", "must be a status, fee, default-fee or controls"));
         }
     };
     use_cases::change(&page_context.context(), None, id, edit).await?;
-    Ok(redirect_to(&location))
+    Ok(redirect_to_organization(id))
 }
 
-fn parse_controls(form: &ChangeForm) -> Result<OperatorControls, Problem> {
+fn redirect_to_organization(id: OrganizationId) -> Response {
+    redirect_to(&format!("{}?q={id}", routes::OPERATOR_ORGANIZATIONS.path))
+}
+
+/// Saves the fee or the controls. After a conflict, shows the organization with the submitted form.
+async fn save_form(
+    page_context: &PageContext,
+    id: OrganizationId,
+    posted: &PostedForm<FormValues>,
+) -> Result<Response, Problem> {
+    page_context.caller.caller().require(Role::Operator)?;
+    let app = &page_context.app;
+    let is_fee = posted.form.get("action") == "fee";
+    let record = load_record(app, id).await;
+    let current = if is_fee { fee_values(app, &record) } else { control_values(app, id) };
+    let form = FormState::from_submission(posted).merged_with(&current);
+    let localizer = Localizer::new(page_context);
+    let checked = form.check_conflicts(&localizer, || {
+        vec![
+            Field::text("percent", localizer.t("operator-fee-percent")),
+            Field::text("fixed", localizer.t("operator-fee-fixed")),
+            Field::text("quota", localizer.t("operator-quota")),
+            Field::text("imported_emails", localizer.t("order-import-allowance")),
+        ]
+    });
+    if let Err(conflict) = checked {
+        let mut row = build_row(page_context, &record).await;
+        let shown = if is_fee { &mut row.fee_form } else { &mut row.controls_form };
+        *shown = form.fields;
+        let page = OrganizationsPage {
+            frame: page_context.layout(NavItem::Cluster),
+            problem: Some(ProblemView::new(&conflict)),
+            search: id.to_string(),
+            rows: vec![row],
+            next: None,
+        };
+        return page_context.render_with_status(conflict.status(), &page);
+    }
+    if is_fee {
+        let fee = parse_fee(&form.fields.get("percent"), &form.fields.get("fixed"))?;
+        use_cases::change(&page_context.context(), None, id, Edit::Fee(Some(fee))).await?;
+    } else {
+        moderation::set_controls(&page_context.context(), id, parse_controls(&form.fields)?).await?;
+    }
+    Ok(redirect_to_organization(id))
+}
+
+fn fee_values(app: &App, record: &Organization) -> FormValues {
+    let fee = fee_for(record, &app.settings().cluster.organizations);
+    let percent = format!("{}.{:02}", fee.basis_points / 100, fee.basis_points % 100);
+    FormValues::from_pairs([("percent", percent), ("fixed", fee.fixed.to_string())])
+}
+
+fn control_values(app: &App, id: OrganizationId) -> FormValues {
+    let controls = app.replica.catalog_cache().read().organizations().supplement(id).controls;
+    let mut values = FormValues::from_pairs([
+        ("quota", controls.catalog_bytes_max.map(|max| ByteSize::bytes(max).to_string()).unwrap_or_default()),
+        ("imported_emails", controls.imported_emails_max.map(|max| max.to_string()).unwrap_or_default()),
+    ]);
+    values.push_checkbox("refunds_frozen", "on", controls.refunds_frozen);
+    values.push_checkbox("exports_frozen", "on", controls.exports_frozen);
+    values.push_checkbox("may_use_operator_account", "on", controls.may_use_operator_account);
+    values
+}
+
+fn parse_controls(form: &FormValues) -> Result<OperatorControls, Problem> {
     let mut controls = OperatorControls {
-        refunds_frozen: form.refunds_frozen.is_some(),
-        exports_frozen: form.exports_frozen.is_some(),
-        may_use_operator_account: form.may_use_operator_account.is_some(),
+        refunds_frozen: form.contains("refunds_frozen"),
+        exports_frozen: form.contains("exports_frozen"),
+        may_use_operator_account: form.contains("may_use_operator_account"),
         ..OperatorControls::default()
     };
-    if !form.quota.trim().is_empty() {
+    if let Some(quota) = form.get_non_empty("quota") {
         let size =
-            form.quota.parse::<ByteSize>().map_err(|error| Problem::invalid("/quota", &error.to_string()))?;
+            quota.parse::<ByteSize>().map_err(|error| Problem::invalid("/quota", &error.to_string()))?;
         controls.catalog_bytes_max = Some(size.as_u64());
     }
-    if !form.imported_emails.trim().is_empty() {
-        let max = form.imported_emails.trim().parse::<u64>();
+    if let Some(text) = form.get_non_empty("imported_emails") {
+        let max = text.parse::<u64>();
         controls.imported_emails_max =
             Some(max.map_err(|_invalid| Problem::invalid("/imported_emails", "must be a whole number"))?);
     }
@@ -222,7 +273,8 @@ async fn build_row(page_context: &PageContext, record: &Organization) -> Organiz
         OrganizationStatus::Suspended => ("bad", vec![("active", "operator-reinstate")]),
         OrganizationStatus::Declined => ("", vec![("active", "operator-approve")]),
     };
-    let fee = fee_for(record, &page_context.app.settings().cluster.organizations);
+    let fee_form = FormState::for_edit(fee_values(&page_context.app, record)).fields;
+    let controls_form = FormState::for_edit(control_values(&page_context.app, record.id)).fields;
     let is_connected =
         payouts::payout_account(&page_context.app, record).is_some_and(|payout| payout.is_ready);
     let payouts = if matches!(record.status, OrganizationStatus::Suspended | OrganizationStatus::Declined) {
@@ -252,21 +304,13 @@ async fn build_row(page_context: &PageContext, record: &Organization) -> Organiz
         owner: owner.map(|account| account.email.to_string()),
         decisions,
         has_own_fee: record.fee.is_some(),
-        fee_percent: format!("{}.{:02}", fee.basis_points / 100, fee.basis_points % 100),
-        fee_fixed: fee.fixed,
+        fee_percent: fee_form.get("percent"),
+        fee_fixed: fee_form.get("fixed"),
         payouts,
-        controls: extension.controls,
+        fee_form,
+        controls_form,
+        is_frozen: extension.controls.refunds_frozen || extension.controls.exports_frozen,
         catalog_kib: catalog.stored_bytes(record.id.owner()).div_ceil(1_024),
-        quota: extension
-            .controls
-            .catalog_bytes_max
-            .map(|max| ByteSize::bytes(max).to_string())
-            .unwrap_or_default(),
-        imported_emails: extension
-            .controls
-            .imported_emails_max
-            .map(|max| max.to_string())
-            .unwrap_or_default(),
         taken_down: taken_down.map(|event| (event.id, event.facts.title.clone())).collect(),
     }
 }

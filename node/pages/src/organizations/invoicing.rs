@@ -35,7 +35,7 @@ struct InvoicingPage {
 pub(crate) async fn show_invoicing(organizer: OrganizerContext, uri: Uri) -> Result<Response, Problem> {
     let context = OrganizationContext::load(organizer).await?;
     let settings = read_settings(&context.caller, context.record.id).await?;
-    let page = build_page(&context, &FormState::from_fields(to_fields(&settings)), settings.taxes.len());
+    let page = build_page(&context, &FormState::for_edit(to_fields(&settings)), settings.taxes.len());
     let is_saved = FormValues::from_query(&uri).contains("saved");
     context.organizer.render(&InvoicingPage { is_saved, ..page })
 }
@@ -46,12 +46,14 @@ pub(crate) async fn save_invoicing(
 ) -> Result<Response, Problem> {
     let context = OrganizationContext::load_for(organizer, &posted.form).await?;
     let mut form_state = FormState::from_submission(&posted);
-    let settings = read_form(&posted.form, &mut form_state.errors);
     // Blank taxes are dropped, so the others are renumbered to match the pointers of the errors.
-    form_state.fields = to_fields(&settings);
+    form_state.replace_fields(to_fields(&read_form(&posted.form, &mut FieldErrors::default())));
     form_state.fields.map_values("payment_days", |_parsed| posted.form.get("payment_days"));
+    let current = to_fields(&read_settings(&context.caller, context.record.id).await?);
+    form_state = form_state.merged_with(&current);
+    let settings = read_form(&form_state.fields, &mut form_state.errors);
     let tax_count = settings.taxes.len();
-    if form_state.errors.is_empty() {
+    if !form_state.has_conflict() && form_state.errors.is_empty() {
         let result =
             save_settings(&context.caller, posted.idempotency_key(), context.record.id, settings).await;
         if form_state.record_result(result, |pointer| pointer.replace('/', "-"))?.is_some() {

@@ -47,6 +47,7 @@ struct SettingsPage {
 struct ShareRow {
     ids: VenueShare,
     terms: ShareTerms,
+    original: String,
     is_host: bool,
     venue: String,
     guest: String,
@@ -80,22 +81,32 @@ pub(crate) async fn update_settings(
     posted: PostedForm<FormValues>,
 ) -> Result<Response, Problem> {
     let context = OrganizationContext::load_for(organizer, &posted.form).await?;
-    let form = &posted.form;
     let form_state = FormState::from_submission(&posted);
-    let action = form.get("do");
+    let action = posted.form.get("do");
     // Repeating these edits has no further effect, so they need no idempotency key.
     if matches!(action.as_str(), "share" | "unshare" | "overlap" | "consent") {
-        let result = change_share(&context, &action, form).await;
+        let result = change_share(&context, &action, &posted).await;
         return show_result(&context, Section::Share, form_state, result);
     }
-    let result = async { context.change(None, Edit::Profile(read_profile(form)?)).await }.await;
+    let form_state = form_state.merged_with(&profile_values(&context));
+    if form_state.has_conflict() {
+        return show_rejected(&context, Section::Profile, &form_state);
+    }
+    let result = async { context.change(None, Edit::Profile(read_profile(&form_state.fields)?)).await }.await;
     show_result(&context, Section::Profile, form_state, result)
 }
 
-async fn change_share(context: &OrganizationContext, action: &str, form: &FormValues) -> Result<(), Problem> {
+async fn change_share(
+    context: &OrganizationContext,
+    action: &str,
+    posted: &PostedForm<FormValues>,
+) -> Result<(), Problem> {
     let caller = &context.caller;
     let id = context.record.id;
-    let share = read_share(form)?;
+    let share = read_share(&posted.form)?;
+    let stored = shares::list(caller, id)?.into_iter().find(|(known, _terms)| *known == share);
+    let current = stored.map(|(_share, terms)| share_values(&terms)).unwrap_or_default();
+    let form = FormState::from_submission(posted).merged_with(&current).fields;
     match action {
         "share" => context.change(None, Edit::Share(share)).await,
         "unshare" => context.change(None, Edit::Unshare(share)).await,
@@ -112,15 +123,13 @@ pub(crate) async fn update_policy(
     posted: PostedForm<FormValues>,
 ) -> Result<Response, Problem> {
     let context = OrganizationContext::load_for(organizer, &posted.form).await?;
-    let mut form_state = FormState::from_submission(&posted);
-    let minutes: Option<u64> = posted.form.parse_number("session_max_minutes", &mut form_state.errors);
-    if !form_state.errors.is_empty() {
-        return context
-            .organizer
-            .show_rejected_form(&form_state, &build_page(&context, Some((Section::Policy, &form_state))));
+    let mut form_state = FormState::from_submission(&posted).merged_with(&policy_values(&context));
+    let minutes: Option<u64> = form_state.fields.parse_number("session_max_minutes", &mut form_state.errors);
+    if form_state.has_conflict() || !form_state.errors.is_empty() {
+        return show_rejected(&context, Section::Policy, &form_state);
     }
     let policy = SecurityPolicy {
-        requires_second_factor: posted.form.contains("requires_second_factor"),
+        requires_second_factor: form_state.fields.contains("requires_second_factor"),
         session_max_ms: minutes.map(|minutes| minutes.saturating_mul(MINUTE_MS)),
     };
     let result = context.change(posted.idempotency_key(), Edit::Policy(policy)).await;
@@ -135,10 +144,16 @@ fn show_result(
 ) -> Result<Response, Problem> {
     match form_state.record_result(result, first_pointer_segment)? {
         Some(()) => Ok(redirect_to("/organizer/settings?saved")),
-        None => context
-            .organizer
-            .show_rejected_form(&form_state, &build_page(context, Some((section, &form_state)))),
+        None => show_rejected(context, section, &form_state),
     }
+}
+
+fn show_rejected(
+    context: &OrganizationContext,
+    section: Section,
+    form_state: &FormState,
+) -> Result<Response, Problem> {
+    context.organizer.show_rejected_form(form_state, &build_page(context, Some((section, form_state))))
 }
 
 fn read_profile(form: &FormValues) -> Result<Vec<ProfileField>, Problem> {
@@ -167,12 +182,15 @@ fn read_share(form: &FormValues) -> Result<VenueShare, Problem> {
 fn build_page(context: &OrganizationContext, rejected: Option<(Section, &FormState)>) -> SettingsPage {
     let organizer = &context.organizer;
     let record = &context.record;
-    let stored = stored_values(context);
-    let state = |section: Section| rejected.filter(|form| form.0 == section).map_or(&stored, |form| form.1);
+    let profile = FormState::for_edit(profile_values(context));
+    let policy = FormState::for_edit(policy_values(context));
+    let blank = FormState::default();
+    let state = |section: Section| rejected.filter(|form| form.0 == section).map(|form| form.1);
     let share_row = |(share, terms): (VenueShare, ShareTerms)| {
         let venue = context.venue_name(share.venue);
         let guest = organization_name(&organizer.app.replica.catalog_cache().read(), share.guest);
-        ShareRow { ids: share, terms, is_host: share.guest != record.id, venue, guest }
+        let original = share_values(&terms).original();
+        ShareRow { ids: share, terms, original, is_host: share.guest != record.id, venue, guest }
     };
     let is_allowed = |permission| context.caller.is_allowed(permission, Resource::Organization(record.id));
     let may_edit_shares = is_allowed(Permission::EditCatalog);
@@ -186,19 +204,19 @@ fn build_page(context: &OrganizationContext, rejected: Option<(Section, &FormSta
         is_saved: false,
         organization_id: record.id.to_string(),
         profile_form: is_allowed(Permission::EditProfile)
-            .then(|| profile_form(context, state(Section::Profile))),
-        policy_form: is_allowed(Permission::ManageTeam).then(|| policy_form(context, state(Section::Policy))),
-        share_form: share_form(context, state(Section::Share)).filter(|_form| may_share),
+            .then(|| profile_form(context, state(Section::Profile).unwrap_or(&profile))),
+        policy_form: is_allowed(Permission::ManageTeam)
+            .then(|| policy_form(context, state(Section::Policy).unwrap_or(&policy))),
+        share_form: share_form(context, state(Section::Share).unwrap_or(&blank)).filter(|_form| may_share),
         may_edit_shares,
         shares: shares::list(&context.caller, record.id).into_iter().flatten().map(share_row).collect(),
         guest_performances: guest_performances(context),
     }
 }
 
-fn stored_values(context: &OrganizationContext) -> FormState {
+fn profile_values(context: &OrganizationContext) -> FormValues {
     let profile = context.record.profile.clone();
-    let policy = context.record.policy;
-    FormState::from_fields(FormValues::from_pairs([
+    FormValues::from_pairs([
         ("name", profile.name),
         ("legal_name", profile.legal_name),
         ("tax_number", profile.tax_number),
@@ -207,12 +225,23 @@ fn stored_values(context: &OrganizationContext) -> FormState {
         ("contact_phone", profile.contact_phone),
         ("terms", profile.terms),
         ("color", profile.color.map(|color| format!("#{color:06x}")).unwrap_or_default()),
-        ("requires_second_factor", policy.requires_second_factor.to_string()),
-        (
-            "session_max_minutes",
-            policy.session_max_ms.map(|ms| (ms / MINUTE_MS).to_string()).unwrap_or_default(),
-        ),
-    ]))
+    ])
+}
+
+fn policy_values(context: &OrganizationContext) -> FormValues {
+    let policy = context.record.policy;
+    let minutes = policy.session_max_ms.map(|ms| (ms / MINUTE_MS).to_string());
+    let mut values = FormValues::from_pairs([("session_max_minutes", minutes.unwrap_or_default())]);
+    values.push_checkbox("requires_second_factor", "true", policy.requires_second_factor);
+    values
+}
+
+fn share_values(terms: &ShareTerms) -> FormValues {
+    let mut values = FormValues::default();
+    values.push_checkbox("allows_overlap", "yes", terms.allows_overlap);
+    values.push_checkbox("refunds", "yes", terms.consent.refunds);
+    values.push_checkbox("comps", "yes", terms.consent.comps);
+    values
 }
 
 fn profile_form(context: &OrganizationContext, form_state: &FormState) -> FormView {

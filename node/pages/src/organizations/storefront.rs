@@ -41,15 +41,26 @@ pub(crate) async fn save_slug(
     posted: PostedForm<FormValues>,
 ) -> Result<Response, Problem> {
     let context = OrganizationContext::load_for(organizer, &posted.form).await?;
+    let id = context.record.id;
+    let settings =
+        read_settings(&context.caller, id, &context.organizer.page_context.absolute_url("")).await?;
     let mut form_state = FormState::from_submission(&posted);
     // Phones capitalize the first letter.
-    let slug = posted.form.get("slug").to_ascii_lowercase();
-    let result = set_slug(&context.caller, posted.idempotency_key(), context.record.id, slug.trim()).await;
-    if form_state.record_result(result, first_pointer_segment)?.is_some() {
-        return Ok(redirect_to("/organizer/storefront?saved"));
+    form_state.fields.map_values("slug", str::to_ascii_lowercase);
+    form_state = form_state.merged_with(&stored_values(&settings));
+    if !form_state.has_conflict() {
+        let slug = form_state.fields.get("slug");
+        let result = set_slug(&context.caller, posted.idempotency_key(), id, &slug).await;
+        if form_state.record_result(result, first_pointer_segment)?.is_some() {
+            return Ok(redirect_to("/organizer/storefront?saved"));
+        }
     }
     let page = build_page(&context, Some(&form_state)).await?;
     context.organizer.show_rejected_form(&form_state, &page)
+}
+
+fn stored_values(settings: &StorefrontSettings) -> FormValues {
+    FormValues::from_pairs([("slug", settings.slug.clone())])
 }
 
 async fn build_page(
@@ -59,7 +70,7 @@ async fn build_page(
     let page_context = &context.organizer.page_context;
     let localizer = &context.organizer.localizer;
     let settings = read_settings(&context.caller, context.record.id, &page_context.absolute_url("")).await?;
-    let stored = FormState::from_fields(FormValues::from_pairs([("slug", settings.slug.clone())]));
+    let stored = FormState::for_edit(stored_values(&settings));
     let form_state = rejected.unwrap_or(&stored);
     let texts = page_context.texts();
     let hint = texts.with("storefront-slug-hint", "url", page_context.absolute_url("/s/"));

@@ -69,11 +69,7 @@ pub(crate) async fn show_team(organizer: OrganizerContext, uri: Uri) -> Result<R
     let context = OrganizationContext::load(organizer).await?;
     let query = FormValues::from_query(&uri);
     let member = selected_member(&context, &query)?;
-    let mut form_state = FormState::default();
-    if let Some(member) = member {
-        form_state.fields.push("role", member.membership.role.name());
-        member.membership.venues.iter().for_each(|venue| form_state.fields.push("venues", venue.to_string()));
-    }
+    let form_state = member.map(|member| FormState::for_edit(stored_values(member))).unwrap_or_default();
     let mut page = build_page(&context, member, &form_state).await?;
     if member.is_none() && query.contains("credentials") {
         page.credentials = Some(CredentialSection::load(&context, None).await?);
@@ -89,14 +85,16 @@ pub(crate) async fn update_team(
     let context = OrganizationContext::load_for(organizer, &posted.form).await?;
     let member = selected_member(&context, &posted.form)?;
     let mut form_state = FormState::from_submission(&posted);
-    match form_state
-        .record_result(Box::pin(apply_change(&context, member, &posted)).await, first_pointer_segment)?
-    {
-        Some(response) => Ok(response),
-        None => context
-            .organizer
-            .show_rejected_form(&form_state, &build_page(&context, member, &form_state).await?),
+    if let Some(member) = member {
+        form_state = form_state.merged_with(&stored_values(member));
     }
+    if !form_state.has_conflict() {
+        let result = Box::pin(apply_change(&context, member, &posted, &form_state.fields)).await;
+        if let Some(response) = form_state.record_result(result, first_pointer_segment)? {
+            return Ok(response);
+        }
+    }
+    context.organizer.show_rejected_form(&form_state, &build_page(&context, member, &form_state).await?)
 }
 
 /// Removes a member. Every member may leave, and only owners may remove others.
@@ -121,6 +119,7 @@ async fn apply_change(
     context: &OrganizationContext,
     member: Option<&Member>,
     posted: &PostedForm<FormValues>,
+    fields: &FormValues,
 ) -> Result<Response, Problem> {
     let key = posted.idempotency_key();
     if let Some(id) = posted.form.get_non_empty("revoke") {
@@ -128,7 +127,7 @@ async fn apply_change(
         context.change(key, Edit::RevokeInvitation(id)).await?;
         return Ok(redirect_to(routes::ORGANIZER_TEAM.path));
     }
-    let membership = read_membership(&posted.form)?;
+    let membership = read_membership(fields)?;
     if let Some(member) = member {
         set_access(context, member, Some(membership), posted).await?;
         return Ok(redirect_to(routes::ORGANIZER_TEAM.path));
@@ -163,6 +162,12 @@ async fn set_access(
     )
     .await
     .map(drop)
+}
+
+fn stored_values(member: &Member) -> FormValues {
+    let mut values = FormValues::from_pairs([("role", member.membership.role.name())]);
+    member.membership.venues.iter().for_each(|venue| values.push("venues", venue.to_string()));
+    values
 }
 
 fn selected_member<'c>(

@@ -172,7 +172,7 @@ fn build_page(
             status => status,
         },
         deadline: offer.deadline(texts),
-        has_conflicts: offer.renewal.has_conflicts(),
+        has_conflicts: offer.has_conflicts(&page_context.app)?,
         payment_notice: options
             .map(|options| describe_options(texts, options.has_bank_transfer, options.has_cards)),
         can_pay: options.is_none_or(PaymentOptions::can_pay),

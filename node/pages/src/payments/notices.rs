@@ -37,6 +37,8 @@ pub(crate) struct NextStepLink {
 
 pub(crate) struct RefundView {
     pub(crate) amount: String,
+    /// Whether the buyer got the amount or will get it.
+    pub(crate) is_deducted: bool,
     pub(crate) reason: String,
     pub(crate) status: StatusBadge,
 }
@@ -118,6 +120,17 @@ pub(crate) fn build_payment_notice(
                 new_notice("bad", "payment-charged-back", "payment-charged-back-words", None)
             }
         },
+    }
+}
+
+/// Explains a failed payment whose hold a later order has taken.
+pub(crate) fn build_reordered_notice(texts: Texts) -> PaymentNotice {
+    PaymentNotice {
+        kind: "",
+        title: texts.t("payment-declined"),
+        words: texts.t("payment-reordered-words").into_owned(),
+        link: Some(NextStepLink { href: "/bookings".to_owned(), name: texts.t("my-bookings") }),
+        card_code: None,
     }
 }
 
@@ -231,6 +244,17 @@ pub(crate) fn refund_view(texts: Texts, order: &Order, refund: &Refund) -> Optio
         },
     };
     Some(RefundView {
+        is_deducted: !matches!(
+            refund.status,
+            RefundStatus::Dropped
+                | RefundStatus::WrittenOff
+                | RefundStatus::AtGateway {
+                    act: GatewayRefundState::RefundFailed
+                        | GatewayRefundState::Disputed
+                        | GatewayRefundState::DisputeWon,
+                    ..
+                }
+        ),
         amount: texts.money(refund.amount, order.currency),
         reason: translate_reason(texts, &refund.reason),
         status: StatusBadge { key, name: texts.t(name), kind },

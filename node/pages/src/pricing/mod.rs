@@ -1,5 +1,6 @@
 //! Prices, price lists, sales rules and promo codes.
 
+pub(crate) mod category_rows;
 pub(crate) mod code_link;
 pub(crate) mod list_conditions;
 pub(crate) mod price_lists;

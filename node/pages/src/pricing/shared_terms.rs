@@ -22,6 +22,7 @@ use marquee_state::catalog::terms::{
 use marquee_state::catalog::validation::FieldFaults;
 use marquee_state::organizations::{Permission, Resource};
 
+use super::category_rows::merge_by_key;
 use super::list_conditions;
 use super::terms_editor::current_prices::{CurrentPrices, digest_table};
 use super::terms_editor::table::NameScheme;
@@ -229,14 +230,11 @@ impl LayerForm {
     /// Returns the price categories of the venues' halls, and any others that the layer has prices for.
     fn categories(&self) -> Vec<PriceCategory> {
         let catalog = self.context.replica().catalog_cache().read();
-        let mut keys = BTreeSet::new();
-        let mut categories = Vec::new();
         let chosen = &self.initial.conditions.venues;
         let venues = if chosen.is_empty() { &self.venues } else { chosen };
-        for hall in venues.iter().flat_map(|venue| catalog.halls_of(*venue)) {
-            let latest = hall.categories(hall.latest_map_version());
-            categories.extend(latest.iter().filter(|category| keys.insert(category.key.clone())).cloned());
-        }
+        let halls = venues.iter().flat_map(|venue| catalog.halls_of(*venue));
+        let mut categories = merge_by_key(halls.flat_map(|hall| hall.categories(hall.latest_map_version())));
+        let mut keys: BTreeSet<String> = categories.iter().map(|category| category.key.clone()).collect();
         for key in self.initial.terms.prices.iter().filter_map(|price| price.category.clone()) {
             if keys.insert(key.clone()) {
                 categories.push(PriceCategory { name: key.clone(), key, color: "none".to_owned() });

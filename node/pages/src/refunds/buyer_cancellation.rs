@@ -21,13 +21,14 @@ use marquee_services::door::order_status::DoorStatus;
 use marquee_services::orders::access;
 use marquee_services::orders::access::ActingAs;
 use marquee_services::orders::permissions::OrderRole;
+use marquee_services::orders::remote_records::RemoteRecords;
 use marquee_services::problem::{Problem, kinds};
 use marquee_services::refunds::use_cases;
 use marquee_services::refunds::use_cases::RefundInput;
 use marquee_state::organizations::Permission;
 use marquee_texts::Texts;
 use marquee_views::catalog::display_text::{
-    format_line_item, format_order_refund_terms, format_seat_with_kind,
+    format_line_item, format_order_refund_terms, format_seat_with_kind, with_attendee,
 };
 use marquee_views::gift_cards::wording::describe_card_refunds;
 use marquee_views::orders::performance_text::describe_performance;
@@ -64,7 +65,7 @@ struct CancellableTicket {
     /// Whether the ticket is preselected. Transferred tickets are not.
     is_chosen: bool,
     place: String,
-    /// The seat with its kind, for the review, which does not show `words`.
+    /// The seat with its kind and attendee, for the review, which does not show `words`.
     label: String,
     price: String,
     refund: String,
@@ -156,6 +157,7 @@ fn build_page(
     let party = role.cancelling_party();
     let cancellable = cancellable_tickets(order, role, &door, now_ms)?;
     let purchase = selling.purchase_view(order)?;
+    let attendees = RemoteRecords::none().attendees(selling, order)?;
     let mut lines = Vec::new();
     let mut excluded = Vec::new();
     let mut indices = Vec::new();
@@ -166,7 +168,8 @@ fn build_page(
             continue;
         }
         let words = format_line_item(texts, &hall, &details.performance.sale, &ticket.place);
-        let label = format_seat_with_kind(texts, &hall, ticket.place.place);
+        let attendee = attendees.get(index);
+        let label = with_attendee(&format_seat_with_kind(texts, &hall, ticket.place.place), attendee);
         if !cancellable.contains(&index) {
             let prohibition = check_cancellation(order, role, &door, index).err();
             let reason = prohibition.and_then(|prohibition| describe_restriction(texts, prohibition));
@@ -178,7 +181,7 @@ fn build_page(
         lines.push(CancellableTicket {
             id: ticket_id.to_string(),
             is_chosen: ticket.transferred.is_none(),
-            place: words.place,
+            place: with_attendee(&words.place, attendee),
             label,
             words: if order.is_free_of_charge() {
                 words.kind

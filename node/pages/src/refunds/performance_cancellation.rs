@@ -7,10 +7,13 @@ use marquee_http::extract::Id;
 use marquee_ledger::PerformanceId;
 use marquee_ledger::catalog::terms::PerformanceStatus;
 use marquee_services::catalog::REASON_CHARS_MAX;
+use marquee_services::checkout::guest_list;
+use marquee_services::orders::queries::orders::UnreachableBuyers;
 use marquee_services::problem::Problem;
 use marquee_services::reports::figures::SeatStatusCounts;
 use marquee_services::sales::PerformanceDetails;
 use marquee_state::catalog::command::Action;
+use marquee_state::organizations::{Permission, Resource};
 
 use crate::back_office::access::OrganizerContext;
 use crate::back_office::forms::form::{Field, FieldGroup, FormValues, FormView, first_pointer_segment};
@@ -34,6 +37,7 @@ struct CancelPerformancePage {
     held: String,
     /// The warning that unpaid baskets lose their seats at other performances too.
     unpaid_baskets: Option<String>,
+    unreachable: UnreachableBuyers,
     is_anybody_affected: bool,
     form: FormView,
 }
@@ -87,6 +91,17 @@ pub(crate) async fn cancel_performance(
     }
 }
 
+/// Finds the buyers whom a cancellation cannot notify. Returns none if the member may not view orders.
+pub(crate) async fn find_unreachable_buyers(
+    organizer: &OrganizerContext,
+    id: PerformanceId,
+) -> Result<UnreachableBuyers, Problem> {
+    if !organizer.is_allowed(Permission::ViewOrders, Resource::Performance(id)) {
+        return Ok(UnreachableBuyers::default());
+    }
+    guest_list::list_without_email(&organizer.context(), id).await
+}
+
 async fn build_page(
     organizer: &OrganizerContext,
     details: &PerformanceDetails,
@@ -101,6 +116,7 @@ async fn build_page(
     {
         takings.set_refunds(refunds);
     }
+    let unreachable = find_unreachable_buyers(organizer, performance.id).await?;
     let counts = organizer
         .app
         .selling
@@ -130,6 +146,7 @@ async fn build_page(
         held: localizer.format_number(held.into()),
         unpaid_baskets: (unpaid_baskets > 0)
             .then(|| localizer.count("org-call-off-unpaid-baskets", unpaid_baskets as u64)),
+        unreachable,
         is_anybody_affected: takings.booked > 0 || takings.waiting > 0 || held > 0,
         form: form
             .with_hidden_field("version", form_state.fields.get("version"))

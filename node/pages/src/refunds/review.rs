@@ -55,12 +55,12 @@ impl RefundReview {
             let canceled = date.map_or(&[][..], |date| date.tickets.as_slice());
             let mut seats = Vec::new();
             let mut kept = Vec::new();
-            for ((index, ticket), seat) in item.order.valid_tickets().zip(&item.seats) {
+            for ((index, ticket), seat) in item.order.valid_tickets().zip(item.named_seats(&organizer.app)?) {
                 if !canceled.contains(&index) {
-                    kept.push(seat.clone());
+                    kept.push(seat);
                     continue;
                 }
-                seats.push(seat.clone());
+                seats.push(seat);
                 if ticket.transferred.is_some() {
                     self.add_note(localizer.t("org-refund-holders-told"));
                 }

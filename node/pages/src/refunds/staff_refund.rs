@@ -13,10 +13,12 @@ use marquee_ledger::refunds::remaining_dates::{RemainingDate, RemainingRefund};
 use marquee_ledger::{Order, OrderId, Refusal, TicketId};
 use marquee_services::gift_cards::credit_restriction;
 use marquee_services::orders::access::ActingAs;
+use marquee_services::orders::remote_records::RemoteRecords;
 use marquee_services::problem::Problem;
 use marquee_services::refunds::use_cases;
 use marquee_services::refunds::use_cases::{RefundInput, RefundScope};
 use marquee_services::sales::{PerformanceDetails, input};
+use marquee_views::catalog::display_text::with_attendee;
 use marquee_views::gift_cards::sold_cards::wording;
 use marquee_views::orders::purchase_details::PurchaseDetails;
 
@@ -303,6 +305,7 @@ fn build_page(
     let view = PurchaseDetails::new(&organizer.app, localizer.texts(), purchase.orders().to_vec())?;
     let item = view.item(order.id).ok_or_else(|| Problem::not_found("order"))?;
     let is_card_sale = !item.kind.is_admission();
+    let attendees = RemoteRecords::none().attendees(&organizer.app.selling, order)?;
     let checkbox = |field: &'static str, index: usize, price: i64| {
         let id = ticket_id(order, index).to_string();
         let words =
@@ -313,7 +316,7 @@ fn build_page(
             place: if is_card_sale {
                 format!("{} {}/{}", words.place, index + 1, order.tickets.len())
             } else {
-                format!("{} ({})", words.place, words.kind)
+                with_attendee(&format!("{} ({})", words.place, words.kind), attendees.get(index))
             },
             price: localizer.format_money(price, order.currency),
             id,

@@ -1,8 +1,9 @@
-//! The labels and form options for a search's audience and time of day.
+//! The labels and form options for a search's audience, time of day and accessibility.
 
 use jiff::civil::Time;
 use jiff::tz::TimeZone;
 use marquee_search::query::{Audience, TimeOfDay};
+use marquee_state::catalog::entity::Aid;
 use marquee_texts::Texts;
 use marquee_views::search::body::ConditionsBody;
 
@@ -22,6 +23,7 @@ pub(super) fn labels(texts: Texts, conditions: &ConditionsBody) -> Vec<String> {
     let labels = [
         times.map(|times| time_label(texts, times)),
         audience.map(|audience| audience_label(texts, audience)),
+        conditions.accessibility.as_deref().map(|features| accessibility_label(texts, features)),
         conditions.available.then(|| texts.t("search-not-sold-out").into_owned()),
     ];
     labels.into_iter().flatten().collect()
@@ -41,6 +43,14 @@ pub(super) fn time_options(texts: Texts, chosen: &str) -> Vec<ConditionOption> {
     options(&TIMES, TimeOfDay::parse(chosen), |times| time_label(texts, times))
 }
 
+/// `chosen` can have several features, separated by commas.
+pub(super) fn accessibility_options(texts: Texts, chosen: &str) -> Vec<ConditionOption> {
+    let features: Vec<&str> =
+        std::iter::once("wheelchair").chain(Aid::ALL.iter().map(|aid| aid.word())).collect();
+    let is_valid = chosen.split(',').all(|word| features.contains(&word));
+    options(&features, is_valid.then_some(chosen), |features| accessibility_label(texts, features))
+}
+
 /// Lists the usual values, and the chosen one if it is another.
 fn options<T: Copy + PartialEq + ToString>(
     default: &[T],
@@ -54,6 +64,10 @@ fn options<T: Copy + PartialEq + ToString>(
         is_chosen: chosen == Some(value),
     })
     .collect()
+}
+
+fn accessibility_label(texts: Texts, features: &str) -> String {
+    features.split(',').map(|feature| texts.word("aid", feature)).collect::<Vec<_>>().join(", ")
 }
 
 fn audience_label(texts: Texts, audience: Audience) -> String {

@@ -11,13 +11,13 @@ use jiff::tz::TimeZone;
 use jiff::{SignedDuration, Timestamp};
 use marquee_http::extract::Query;
 use marquee_search::document::Currency;
+use marquee_search::fold::fold;
 use marquee_search::query::{RADIUS_KM_DEFAULT, RADIUS_KM_MAX};
 use marquee_services::organizations::storefronts::Shop;
 use marquee_services::problem::Problem;
 use marquee_services::problem::kinds::UNKNOWN_ZIP;
 use marquee_services::search::help::related_articles;
 use marquee_services::search::use_cases;
-use marquee_state::catalog::entity::Aid;
 use marquee_texts::Texts;
 use marquee_views::search::body::{
     ConditionsBody, ParsedQueryBody, SearchOutcomeBody, SearchResultsBody, search_path,
@@ -49,7 +49,7 @@ struct SearchPage {
     heading: String,
     kinds: Vec<FilterOption>,
     sorts: Vec<FilterOption>,
-    aids: Vec<FilterOption>,
+    aids: Vec<conditions::ConditionOption>,
     audiences: Vec<conditions::ConditionOption>,
     times: Vec<conditions::ConditionOption>,
     /// Whether the search needs the visitor's location, which is unknown.
@@ -63,6 +63,8 @@ struct SearchPage {
     /// Matching help articles.
     help: Vec<TextLink>,
     has_only_help: bool,
+    /// Whether the query is a result's title. The articles then follow the results.
+    has_exact_title: bool,
     products: Products,
     /// Set if `cards` are alternatives, because the words matched nothing.
     alternatives_notice: Option<String>,
@@ -173,6 +175,7 @@ impl SearchForm {
         let request = SearchRequest::from_params(&page_context.app, &self.to_search_params(), location)?
             .with_max_price(&self.price_max)?
             .with_conditions(&self.audience, &self.time_of_day)?
+            .in_language(page_context.texts().tag())
             .with_prices_left();
         search_with_alternatives(&page_context.app, &self.shop, request).await
     }
@@ -209,8 +212,10 @@ impl SearchForm {
     fn with_parsed_filters(&self, parsed: &ParsedQueryBody, conditions: &ConditionsBody) -> Self {
         let mut form = self.clone();
         let has_place = parsed.place.is_some() && self.place.trim().is_empty();
-        let has_condition =
-            conditions.audience.is_some() || conditions.time_of_day.is_some() || conditions.available;
+        let has_condition = conditions.audience.is_some()
+            || conditions.time_of_day.is_some()
+            || conditions.accessibility.is_some()
+            || conditions.available;
         if has_place
             || parsed.from.is_some()
             || parsed.price_max.is_some()
@@ -221,6 +226,13 @@ impl SearchForm {
         }
         form.audience = conditions.audience.clone().unwrap_or(form.audience);
         form.time_of_day = conditions.time_of_day.clone().unwrap_or(form.time_of_day);
+        if let Some(features) = &conditions.accessibility {
+            let is_other =
+                |word: &&str| !word.is_empty() && !features.split(',').any(|feature| feature == *word);
+            let all: Vec<&str> =
+                self.accessibility.split(',').filter(is_other).chain([features.as_str()]).collect();
+            form.accessibility = all.join(",");
+        }
         if conditions.available {
             form.available = "true".to_owned();
         }
@@ -373,7 +385,14 @@ impl SearchForm {
         let has_origin = location.is_known() || !asked.place.trim().is_empty();
         let card_options =
             CardOptions { has_origin, is_for_performance: asked.selects_performances(), now_ms };
-        let help = if place.is_some() { Vec::new() } else { asked.help_article_links(texts) };
+        // The words for an accessibility feature also find the article about it.
+        let question = if conditions.accessibility.is_some() { &self } else { &asked };
+        let help = if place.is_some() { Vec::new() } else { question.help_article_links(texts) };
+        let has_exact_title = !help.is_empty()
+            && found
+                .items
+                .iter()
+                .any(|item| [&self.q, &asked.q].iter().any(|text| fold(text) == fold(&item.title.text)));
         let has_only_help = !help.is_empty() && found.total + products.count() + alternatives.len() == 0;
         let heading = match found.total + products.count() {
             0 if has_only_help => texts.count_with("search-found", help.len(), "words", &self.q),
@@ -394,7 +413,7 @@ impl SearchForm {
             farther: None,
             kinds: kind_options(texts, count),
             sorts: sort_options(texts),
-            aids: accessibility_options(texts),
+            aids: conditions::accessibility_options(texts, &asked.accessibility),
             audiences: conditions::audience_options(texts, &asked.audience),
             times: conditions::time_options(texts, &asked.time_of_day),
             asks_location: conditions.needs_location || self.sort == "distance" && !has_origin,
@@ -412,6 +431,7 @@ impl SearchForm {
             near_zips,
             help,
             has_only_help,
+            has_exact_title,
             next: found
                 .next
                 .clone()
@@ -457,7 +477,7 @@ impl SearchForm {
             heading: texts.t("search").into_owned(),
             kinds: kind_options(texts, |_kind| None),
             sorts: sort_options(texts),
-            aids: accessibility_options(texts),
+            aids: conditions::accessibility_options(texts, &self.accessibility),
             audiences: conditions::audience_options(texts, &self.audience),
             times: conditions::time_options(texts, &self.time_of_day),
             asks_location: false,
@@ -468,6 +488,7 @@ impl SearchForm {
             near_zips: None,
             help: Vec::new(),
             has_only_help: false,
+            has_exact_title: false,
             products: Products::default(),
             alternatives_notice: None,
             cards: Vec::new(),
@@ -504,13 +525,6 @@ fn kind_options(texts: Texts, count: impl Fn(&str) -> Option<usize>) -> Vec<Filt
 
 fn sort_options(texts: Texts) -> Vec<FilterOption> {
     SORT_OPTIONS.iter().map(|key| FilterOption { key, name: texts.word("sort", key), count: None }).collect()
-}
-
-/// Returns the options of the accessibility filter.
-fn accessibility_options(texts: Texts) -> Vec<FilterOption> {
-    let of_performances = Aid::ALL.iter().map(|aid| aid.word());
-    let all = std::iter::once("wheelchair").chain(of_performances);
-    all.map(|key| FilterOption { key, name: texts.word("aid", key), count: None }).collect()
 }
 
 fn radius_steps_km(texts: Texts, country: &str) -> [f64; 6] {

@@ -14,10 +14,13 @@ use crate::site::page_context::PageContext;
 
 /// Folded words that find every product of a kind, in any language of the page.
 const PACKAGE_WORDS: &str = "season subscription subscriptions subscribe subscriber package packages series pass \
-    abo abos abonnement abonnements dauerkarte dauerkarten saisonkarte abono abonos temporada suscripcion";
+    abo abos abonnement abonnements dauerkarte dauerkarten saisonkarte abono abonos temporada suscripcion \
+    saison assinatura assinaturas";
 const GIFT_CARD_WORDS: &str = "gift gifts giftcard giftcards voucher vouchers certificate card cards \
-    gutschein gutscheine geschenk geschenkgutschein geschenkkarte verschenken regalo regalos regalar vale tarjeta tarjetas";
-const PASS_WORDS: &str = "pass passes multi movie cinema mehrfachkarte mehrfachkarten zehnerkarte bono bonos";
+    gutschein gutscheine geschenk geschenkgutschein geschenkkarte verschenken regalo regalos regalar vale tarjeta tarjetas \
+    cadeau cadeaux carte cartes cheque offrir presente presentes cartao";
+const PASS_WORDS: &str =
+    "pass passes multi movie cinema mehrfachkarte mehrfachkarten zehnerkarte bono bonos carnet passe";
 
 /// The marketplace looks at no further venues once it has this many packages, or this many gift cards and passes.
 const MATCHES_MAX: usize = 20;

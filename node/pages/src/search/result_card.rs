@@ -2,7 +2,7 @@
 
 use marquee_cluster::availability::PublicAvailability;
 use marquee_http::App;
-use marquee_ledger::catalog::terms::PerformanceStatus;
+use marquee_services::search::availability::lowest_price_of_run;
 use marquee_state::catalog::cache::CatalogIndex;
 use marquee_state::catalog::entity::Performance;
 use marquee_texts::{FormattedTime, Texts};
@@ -15,8 +15,6 @@ use crate::catalog::images::ImageView;
 use crate::catalog::sale_state::{SaleState, availability_note, event_sale_notice};
 use crate::site::formatting::type_label;
 
-/// Maximum number of an event's performances among which its lowest price is sought.
-const PERFORMANCES_MAX: usize = 60;
 /// A card shows the number of tickets left once it is this low.
 const FEW_TICKETS: u32 = 20;
 
@@ -101,7 +99,7 @@ impl ResultCard {
             let lowest = if options.is_for_performance {
                 None
             } else {
-                lowest_price_of_run(app, catalog, shown, now_ms)
+                lowest_price_of_run(spread, catalog, shown, now_ms)
             };
             texts.money(lowest.unwrap_or(own).min(own), shown.sale.currency)
         });
@@ -146,18 +144,6 @@ fn sale_note(
         .or_else(|| {
             Some(texts.count("places-left", availability.left().filter(|left| *left <= FEW_TICKETS)?))
         })
-}
-
-/// Returns the lowest "from" price among a performance and the next ones of its event at its venue.
-fn lowest_price_of_run(app: &App, catalog: &CatalogIndex, first: &Performance, now_ms: u64) -> Option<i64> {
-    catalog
-        .listed_showtimes_at(first.event, first.venue, now_ms)
-        .take(PERFORMANCES_MAX)
-        .filter(|shown| {
-            shown.status == PerformanceStatus::Scheduled && shown.sale.currency == first.sale.currency
-        })
-        .filter_map(|shown| app.replica.context().spread.public_availability(shown, now_ms).starting_price())
-        .min()
 }
 
 /// Splits a text into highlighted and plain spans.

@@ -15,6 +15,9 @@ use serde::Deserialize;
 
 use crate::site::page_context::{NavItem, PageContext, PageLayout};
 
+/// The extension of a problem whose text a page has already translated.
+pub(crate) const TRANSLATED_WORDS: &str = "translated_words";
+
 /// An error shown next to the form that caused it. Problem documents are in English and meant for API
 /// clients, so the displayed text is looked up by the problem code.
 pub(crate) struct ProblemView {
@@ -47,7 +50,10 @@ impl ProblemView {
             title: problem.title(),
             words: problem.message(),
             is_search: false,
-            translated_words: None,
+            translated_words: problem
+                .extension(TRANSLATED_WORDS)
+                .and_then(|words| words.as_str())
+                .map(str::to_owned),
             restriction: problem.extension("restriction").and_then(|name| name.as_str()).map(str::to_owned),
             card_use: problem.extension("card_use").and_then(|name| name.as_str()).map(str::to_owned),
         }
@@ -171,6 +177,8 @@ struct ErrorPage {
     code: String,
     title: String,
     words: String,
+    /// The link that signs in and returns to the requested page.
+    sign_in: Option<String>,
     way_on: ErrorPageLink,
     /// The request id, for server errors only.
     request: String,
@@ -208,6 +216,15 @@ struct OriginalRequest {
     path: String,
 }
 
+impl OriginalRequest {
+    /// Returns the path of the sign-in page, which leads back to a requested page.
+    fn sign_in_path(&self) -> String {
+        let back = if self.method == Method::GET { self.path.as_str() } else { "/" };
+        let then: String = form_urlencoded::byte_serialize(back.as_bytes()).collect();
+        format!("/sign-in?then={then}")
+    }
+}
+
 fn path_with_query(uri: &axum::http::Uri) -> String {
     uri.path_and_query().map_or_else(|| "/".to_owned(), ToString::to_string)
 }
@@ -229,10 +246,8 @@ async fn to_error_page(
         return Redirect::to("/account/two-factor").into_response();
     }
     if restriction.is_some() || matches!(document.code.as_str(), "unauthenticated" | "session-too-old") {
-        let back = if asked.method == Method::GET { asked.path.as_str() } else { "/" };
-        let then: String = form_urlencoded::byte_serialize(back.as_bytes()).collect();
         let again = if document.code == "session-too-old" { "&again" } else { "" };
-        return Redirect::to(&format!("/sign-in?then={then}{again}")).into_response();
+        return Redirect::to(&format!("{}{again}", asked.sign_in_path())).into_response();
     }
     // An ended session has no page context to render with, so return the problem's detail as plain text. It
     // explains how to sign in again.
@@ -262,11 +277,14 @@ async fn to_error_page(
     } else {
         next_step_link(&document.code, &frame)
     };
+    // The link does not depend on the booking, so it does not reveal whether one exists.
+    let may_need_account = document.code == "unknown-order" && page_context.caller.claims().is_none();
     let page = ErrorPage {
         frame,
         status: document.status,
         title: translated.title,
         words: translated.words,
+        sign_in: may_need_account.then(|| asked.sign_in_path()),
         way_on,
         code: document.code,
         request: trace.map(|trace| trace.request_id().to_owned()).unwrap_or_default(),

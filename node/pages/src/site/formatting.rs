@@ -30,6 +30,7 @@ mod tests {
     #[test]
     fn formats_keys_and_countdowns() {
         assert_eq!((title("senior_citizen").as_str(), title("").as_str()), ("Senior citizen", ""));
+        assert_eq!(["Meia-entrada", "front-row"].map(title), ["Meia-entrada", "Front row"]);
         assert_eq!((format_countdown(245_000).as_str(), format_countdown(1).as_str()), ("4:05", "0:01"));
         assert_eq!(format_countdown(3_600_000 + 245_000), "1:04:05");
     }

@@ -163,7 +163,7 @@ async fn show_legal_page(page_context: PageContext, subject: LegalDocument) -> R
     let mut written = None;
     if let Some(folder) = &seller.pages {
         // A regional variant such as `de-CH` also accepts its language's file.
-        let parent = texts.tag().split_once('-').and_then(|(language, _region)| Locale::by_tag(language));
+        let parent = texts.tag().split_once('-').map(|(language, _region)| Locale::closest(language));
         for locale in std::iter::once(texts.locale()).chain(parent).map(Some).chain([None]) {
             written = read_markdown_file(folder, &subject.file_name(locale)).await;
             if written.is_some() {

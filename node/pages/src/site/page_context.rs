@@ -73,7 +73,7 @@ pub(crate) struct PageContext {
     pub(crate) basket: BasketCookie,
     /// On a checkout page, the order that this browser has already placed there. Read from a cookie.
     pub(crate) paid: Option<OrderId>,
-    /// On a checkout page, the proof that this browser placed the hold. Read from a cookie, and not verified.
+    /// On a checkout page, the proof that this browser placed the hold or its order. Read from a cookie, and not verified.
     pub(crate) checkout_proof: Option<Secret>,
     /// On a checkout page, the performance whose seats were held. Read from a cookie.
     pub(crate) held: Option<PerformanceId>,
@@ -148,6 +148,8 @@ pub(crate) struct PageLayout {
     pub(crate) here: &'static str,
     /// Path and query of this page, for returning after a detour such as signing in.
     pub(crate) back: String,
+    /// Set on a checkout, whose form the language menu submits so that its input is kept.
+    pub(crate) checkout: Option<HoldId>,
     texts: Texts,
     /// Whether the page exists only in the complete languages.
     is_staff_page: bool,
@@ -337,6 +339,7 @@ impl PageContext {
                 NavItem::Elsewhere => "",
             },
             back: self.back.clone(),
+            checkout: None,
             texts: self.texts,
             is_staff_page: page_locale::is_staff_page(&self.path),
         }
@@ -503,6 +506,11 @@ impl PageContext {
     /// Builds the cookie that grants a guest access to a ticket or its pending transfer.
     pub(crate) fn ticket_cookie(&self, ticket: TicketId, secret: Secret) -> Option<HeaderValue> {
         self.scoped_cookie(TICKET_COOKIE, &guest_tokens::encode(secret), &format!("/tickets/{ticket}"))
+    }
+
+    /// Builds the header that deletes the cookie of [`ticket_cookie`](Self::ticket_cookie).
+    pub(crate) fn expired_ticket_cookie(&self, ticket: TicketId) -> Option<HeaderValue> {
+        self.cookie_with_max_age(0, TICKET_COOKIE, "", &format!("/tickets/{ticket}"))
     }
 
     /// Builds the cookie that lets a checkout link to its performance after the ledger has dropped the

@@ -5,6 +5,7 @@ use axum::http::header;
 use axum::response::Response;
 use marquee_http::credentials::guest_tokens;
 use marquee_http::extract::{Id, Pagination, Query, encode_cursor};
+use marquee_ledger::orders::order::OrderStatus;
 use marquee_ledger::{BookingNumber, ConversationId, OrderId};
 use marquee_services::orders::account_lists::OrderFilter;
 use marquee_services::orders::permissions::OrderRole;
@@ -15,9 +16,10 @@ use marquee_services::support::use_cases::{self, Side, SupportRequest};
 use marquee_state::support::{Author, Conversation, ConversationStatus};
 use marquee_texts::{FormattedTime, Texts};
 use marquee_views::catalog::start_text::format_start;
+use marquee_views::payments::failure_text::is_failed_attempt;
 use serde::Deserialize;
 
-use crate::orders::booking::{GuestTokenQuery, StatusBadge, load_visible_order};
+use crate::orders::booking::{GuestTokenQuery, StatusBadge, load_visible_order, order_status_badge};
 use crate::site::error_pages::ProblemView;
 use crate::site::page_context::{NavItem, PageContext, PageLayout, PostedForm, random_token, redirect_to};
 
@@ -224,13 +226,22 @@ async fn build_new_conversation_page(
         // An incomplete list may lack the booking in question, so the form then asks for its number instead.
         let complete = listing.await.ok().filter(|page| !page.is_partial());
         is_partial = complete.is_none();
-        let orders = complete.filter(|page| page.next.is_none()).unwrap_or_default().orders;
+        let mut orders = complete.filter(|page| page.next.is_none()).unwrap_or_default().orders;
+        // A failed attempt is listed only if its page has linked here.
+        orders.retain(|booking| {
+            !is_failed_attempt(&booking.order) || booking.order.id.to_string() == form.order
+        });
         bookings.extend(orders.iter().filter_map(|booking| {
             let details = page_context.app.selling.performance_details_or_draft(booking.order.performance)?;
             let starts_at_ms = details.performance.schedule.starts_at_ms;
             let when =
                 format_start(page_context.texts(), starts_at_ms, &details.zone, page_context.app.now_ms());
-            Some((booking.order.id.to_string(), format!("{}, {}", details.event.facts.title, when.text)))
+            let mut label = format!("{}, {}", details.event.facts.title, when.text);
+            if booking.order.status != OrderStatus::Booked {
+                label =
+                    format!("{label} · {}", order_status_badge(page_context.texts(), &booking.order).name);
+            }
+            Some((booking.order.id.to_string(), label))
         }));
     }
     // Links carry the order's id, but without a list to choose from, the form asks for the number on the ticket.

@@ -14,6 +14,7 @@ use marquee_services::search::help::{HelpArticle, TranslatedParagraph, VENUES_PA
 use marquee_texts::{FormattedTime, Texts};
 use marquee_views::catalog::display_text::{format_order_refund_terms, format_venue};
 use marquee_views::orders::purchase_details::PurchaseDetails;
+use marquee_views::payments::failure_text::is_failed_attempt;
 use serde::Deserialize;
 
 use crate::orders::booking::{StatusBadge, order_status_badge};
@@ -196,8 +197,8 @@ async fn load_upcoming_bookings(page_context: &PageContext) -> Option<(Vec<Booki
     );
     match tokio::time::timeout(BOOKINGS_TIMEOUT, asked).await {
         Ok(Ok(page)) => {
-            let own =
-                page.orders.iter().filter_map(|proved| BookingSummary::new(page_context, &proved.order));
+            let listed = page.orders.iter().filter(|proved| !is_failed_attempt(&proved.order));
+            let own = listed.filter_map(|proved| BookingSummary::new(page_context, &proved.order));
             Some((own.take(BOOKINGS_SHOWN).collect(), page.is_partial()))
         }
         Ok(Err(failure)) => {

@@ -1,7 +1,5 @@
 //! `/bookings/{order}/attendees`: the buyer changes the names on the tickets.
 
-use std::collections::BTreeMap;
-
 use askama::Template;
 use axum::response::Response;
 use marquee_http::extract::Id;
@@ -17,6 +15,9 @@ use marquee_texts::Texts;
 use marquee_views::catalog::display_text::format_line_item;
 use marquee_views::orders::purchase_details::PurchaseDetails;
 
+use crate::back_office::forms::form::{Field, FormValues};
+use crate::back_office::forms::form_state::FormState;
+use crate::back_office::localizer::Localizer;
 use crate::site::error_pages::ProblemView;
 use crate::site::page_context::{PageContext, PageLayout, PostedForm, random_token, redirect_to};
 
@@ -48,6 +49,7 @@ struct AttendeesPage {
     attendees: Vec<NameGroup>,
     problem: Option<ProblemView>,
     request: String,
+    original: String,
 }
 
 /// Shows the names that the buyer can still change.
@@ -56,19 +58,27 @@ pub(crate) async fn show_names_form(
     Id(id): Id<OrderId>,
 ) -> Result<Response, Problem> {
     let (order, _role) = access::authorize_order(&page_context.context(), id, ActingAs::Buyer, &[])?;
-    page_context.render(&build_page(&page_context, &order, &BTreeMap::new(), None)?)
+    page_context.render(&build_page(&page_context, &order, &FormValues::default(), None)?)
 }
 
 /// Saves the names, and redirects to the booking.
 pub(crate) async fn submit_names(
     page_context: PageContext,
     Id(id): Id<OrderId>,
-    posted: PostedForm<BTreeMap<String, String>>,
+    posted: PostedForm<FormValues>,
 ) -> Result<Response, Problem> {
     let context = page_context.context();
     let (order, _role) = access::authorize_order(&context, id, ActingAs::Buyer, &[])?;
-    let names = ticket_names(posted.form.iter().map(|(field, name)| (field.as_str(), name.as_str())));
-    let result = match check_none_removed(&page_context, &order, &names) {
+    let form = FormState::from_submission(&posted).merged_with(&stored_names(&page_context, &order, false)?);
+    let names = ticket_names(form.fields.iter());
+    let checked = form.check_conflicts(&Localizer::new(&page_context), || {
+        let fields = (0..=u8::MAX).take(order.tickets.len()).map(|index| {
+            let label = page_context.texts().with("attendees-ticket", "number", usize::from(index) + 1);
+            Field::text(&order.id.ticket(index).to_string(), label)
+        });
+        fields.collect()
+    });
+    let result = match checked.and_then(|()| check_none_removed(&page_context, &order, &names)) {
         Ok(()) => {
             attendee_use_cases::name_tickets(&context, posted.idempotency_key(), id, ActingAs::Buyer, names)
                 .await
@@ -78,8 +88,19 @@ pub(crate) async fn submit_names(
     match result {
         Ok(()) => Ok(redirect_to(&format!("/bookings/{id}#{id}"))),
         Err(problem) => page_context
-            .reject(problem, |problem| build_page(&page_context, &order, &posted.form, Some(&problem))),
+            .reject(problem, |problem| build_page(&page_context, &order, &form.fields, Some(&problem))),
     }
+}
+
+/// Returns the names that the buyer, or else staff, can change. Each field is named after its ticket.
+pub(crate) fn stored_names(
+    page_context: &PageContext,
+    order: &Order,
+    is_staff: bool,
+) -> Result<FormValues, Problem> {
+    let tickets = attendee_use_cases::nameable_tickets(&page_context.app, order, is_staff)?;
+    let names = tickets.into_iter().map(|ticket| (order.id.ticket(ticket.index).to_string(), ticket.name));
+    Ok(FormValues::from_pairs(names))
 }
 
 /// Returns the values of the form fields that are named after a ticket.
@@ -140,7 +161,7 @@ pub(crate) fn is_blank(name: &str) -> bool {
 fn build_page(
     page_context: &PageContext,
     order: &Order,
-    typed: &BTreeMap<String, String>,
+    typed: &FormValues,
     problem: Option<&Problem>,
 ) -> Result<AttendeesPage, Problem> {
     let texts = page_context.texts();
@@ -158,7 +179,7 @@ fn build_page(
         fields.push(NameField {
             label: ticket_label(page_context, &item.performance, index, &order.tickets[index].place)?,
             is_required: !ticket.name.is_empty(),
-            value: typed.get(&name).cloned().unwrap_or(ticket.name),
+            value: if typed.contains(&name) { typed.get(&name) } else { ticket.name },
             fault: fault.map(|notice| notice.translate(texts).words).unwrap_or_default(),
             name,
         });
@@ -177,5 +198,6 @@ fn build_page(
         attendees: group.into_iter().collect(),
         problem: notice,
         request: random_token(),
+        original: stored_names(page_context, order, false)?.original(),
     })
 }

@@ -7,6 +7,7 @@ use marquee_http::extract::{CanonicalUrl, Id, Query};
 use marquee_ledger::orders::order::Ticket;
 use marquee_ledger::{Order, OrderId};
 use marquee_services::orders::permissions::CallerCredentials;
+use marquee_services::orders::remote_records::RemoteRecords;
 use marquee_services::organizations::branding::Branding;
 use marquee_services::problem::Problem;
 use marquee_views::gift_cards::sold_cards::cards_pdf_response;
@@ -44,8 +45,10 @@ pub(crate) async fn download_calendar_entry(
     let app = &page_context.app;
     let (orders, _credentials) = dated_orders(&page_context, id)?;
     let first = orders.first().ok_or_else(|| Problem::not_found("order"))?;
-    let document =
-        render_orders_calendar(app, &orders, &front.0, |order| format!("{}/bookings/{}", front.0, order.id))?;
+    let number = RemoteRecords::none().booking_number(&app.selling, first)?;
+    let document = render_orders_calendar(app, &orders, number, &front.0, |order| {
+        format!("{}/bookings/{}", front.0, order.id)
+    })?;
     Ok(calendar_download(app, first, document))
 }
 

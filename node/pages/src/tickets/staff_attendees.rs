@@ -16,7 +16,7 @@ use crate::back_office::forms::form_state::FormState;
 use crate::back_office::view_models::Breadcrumb;
 use crate::site::error_pages::ProblemView;
 use crate::site::page_context::{PageLayout, PostedForm, redirect_to};
-use crate::tickets::attendees::{ticket_label, ticket_names};
+use crate::tickets::attendees::{stored_names, ticket_label, ticket_names};
 
 #[derive(Template)]
 #[template(path = "tickets/staff/attendees.html")]
@@ -34,9 +34,7 @@ pub(crate) async fn show_names_form(
     Id(id): Id<OrderId>,
 ) -> Result<Response, Problem> {
     let (stored, details) = organizer.load_order(id)?;
-    let tickets = attendee_use_cases::nameable_tickets(&organizer.app, &stored.order, true)?;
-    let values = tickets.into_iter().map(|ticket| (id.ticket(ticket.index).to_string(), ticket.name));
-    let state = FormState::from_fields(FormValues::from_pairs(values));
+    let state = FormState::for_edit(stored_names(&organizer.page_context, &stored.order, true)?);
     organizer.render(&build_page(&organizer, &stored.order, &details, &state)?)
 }
 
@@ -46,14 +44,17 @@ pub(crate) async fn submit_names(
     posted: PostedForm<FormValues>,
 ) -> Result<Response, Problem> {
     let (stored, details) = organizer.load_order(id)?;
-    let mut state = FormState::from_submission(&posted);
-    let names = ticket_names(state.fields.iter());
-    let context = organizer.context();
-    let result =
-        attendee_use_cases::name_tickets(&context, posted.idempotency_key(), id, ActingAs::Seller, names)
-            .await;
-    if state.record_result(result, |pointer| pointer.trim_start_matches("names/").to_owned())?.is_some() {
-        return Ok(redirect_to(&organizer.order_path(id)));
+    let current = stored_names(&organizer.page_context, &stored.order, true)?;
+    let mut state = FormState::from_submission(&posted).merged_with(&current);
+    if !state.has_conflict() {
+        let names = ticket_names(state.fields.iter());
+        let context = organizer.context();
+        let result =
+            attendee_use_cases::name_tickets(&context, posted.idempotency_key(), id, ActingAs::Seller, names)
+                .await;
+        if state.record_result(result, |pointer| pointer.trim_start_matches("names/").to_owned())?.is_some() {
+            return Ok(redirect_to(&organizer.order_path(id)));
+        }
     }
     organizer.show_rejected_form(&state, &build_page(&organizer, &stored.order, &details, &state)?)
 }

@@ -2,6 +2,7 @@
 
 use marquee_http::credentials::guest_tokens;
 use marquee_ledger::orders::eligibility::{Action, Party};
+use marquee_ledger::orders::history::OrderAction;
 use marquee_ledger::orders::order::{Ticket, TicketStatus};
 use marquee_ledger::{Order, TicketId};
 use marquee_services::door::order_status::DoorStatus;
@@ -14,6 +15,9 @@ use marquee_views::orders::body;
 use serde::Deserialize;
 
 use crate::site::page_context::{PageContext, PostedForm};
+
+/// The `notice` parameter of the redirect after a transfer was canceled.
+pub(crate) const CANCELED_NOTICE: &str = "transfer-canceled";
 
 /// The transfer actions available to a ticket's holder.
 pub(crate) struct TransferControls {
@@ -86,6 +90,13 @@ pub(crate) async fn offer_ticket(
 ) -> Result<(), Problem> {
     let recipient = Contact::from_page(&posted.form.email, &posted.form.name);
     transfer_ticket(&page_context.context(), posted.idempotency_key(), id, recipient).await
+}
+
+/// Returns whether a page with the parameter `notice` confirms a canceled transfer. An old URL does so only until the
+/// order's next recorded action.
+pub(crate) fn confirms_cancellation(notice: &str, order: &Order) -> bool {
+    let latest = order.remarks().last().map(|(_at_ms, remark)| remark.action);
+    notice == CANCELED_NOTICE && matches!(latest, Some(OrderAction::TransferWithdrawn(_)))
 }
 
 /// Names the recipient of a completed or pending transfer, for display to the buyer or seller.

@@ -34,14 +34,26 @@ use marquee_views::tickets::pdf::PaperSizeQuery;
 use serde::Deserialize;
 
 use crate::catalog::event::details::LabeledValue;
-use crate::orders::booking::{GuestTokenQuery, StatusBadge, render_qr_svg, seat_details};
+use crate::orders::booking::{StatusBadge, render_qr_svg, seat_details};
 use crate::site::error_pages::ProblemView;
 use crate::site::page_context::{
     EmptyForm, NavItem, PageContext, PageLayout, PostedForm, random_token, redirect_to,
 };
 use crate::tickets::{downloads, wallets};
-use crate::transfers::buyer_transfer;
-use crate::transfers::buyer_transfer::{TransferControls, TransferForm};
+use crate::transfers::buyer_transfer::{
+    CANCELED_NOTICE, TransferControls, TransferForm, confirms_cancellation,
+};
+use crate::transfers::{buyer_transfer, remembered_tickets};
+
+/// Query parameters of the ticket page.
+#[derive(Debug, Deserialize)]
+pub(crate) struct TicketPageQuery {
+    #[serde(default)]
+    key: String,
+    /// Names the result of the form that redirected here.
+    #[serde(default)]
+    notice: String,
+}
 
 /// The ticket page for its holder.
 #[derive(Template)]
@@ -55,6 +67,8 @@ struct TicketPage {
     /// The reason why the ticket does not admit or cannot be transferred.
     restriction: Option<Cow<'static, str>>,
     problem: Option<ProblemView>,
+    /// Whether the holder has just canceled a transfer.
+    has_new_code: bool,
     qr: Option<String>,
     wallets: Vec<wallets::WalletButton>,
     /// Expiry of the offline copy of this page, in Unix milliseconds.
@@ -194,7 +208,7 @@ impl LoadedTicket {
 pub(crate) async fn show_ticket(
     page_context: PageContext,
     Id(id): Id<TicketId>,
-    Query(GuestTokenQuery { key }): Query<GuestTokenQuery>,
+    Query(TicketPageQuery { key, notice }): Query<TicketPageQuery>,
 ) -> Result<Response, Problem> {
     let loaded = LoadedTicket::load(&page_context, id)?;
     let credentials = page_context.credentials();
@@ -204,7 +218,17 @@ pub(crate) async fn show_ticket(
     }
     match (loaded, role) {
         (Some(loaded), Some(TicketRole::Holder)) if loaded.ticket().transferred.is_some() => {
-            page_context.render(&build_ticket_page(&page_context, &loaded, None)?)
+            let mut page = build_ticket_page(&page_context, &loaded, None)?;
+            page.has_new_code = confirms_cancellation(&notice, &loaded.order);
+            let mut response = page_context.render(&page)?;
+            let expiry_ms = loaded.details.performance.schedule.ticket_expiry_ms();
+            let token = credentials.ticket_token.filter(|_token| page.guest_link.is_some());
+            if let Some(cookie) =
+                token.and_then(|token| remembered_tickets::remember(&page_context, id, token, expiry_ms))
+            {
+                response.headers_mut().append(header::SET_COOKIE, cookie);
+            }
+            Ok(response)
         }
         (Some(loaded), Some(TicketRole::Invited)) => page_context
             .render(&build_accept_page(&page_context, &loaded, None, AcceptTransferForm::default()).await?),
@@ -279,6 +303,7 @@ fn build_ticket_page(
         status: ticket_status_badge(texts, order, position, &door),
         restriction,
         problem: problem.map(ProblemView::new),
+        has_new_code: false,
         keep_until_ms: match code {
             Some(_) => details.performance.schedule.ticket_expiry_ms(),
             None => 0,
@@ -394,7 +419,7 @@ pub(crate) async fn start_transfer(
     posted: PostedForm<TransferForm>,
 ) -> Result<Response, Problem> {
     let offered = buyer_transfer::offer_ticket(&page_context, id, posted).await;
-    redirect_or_show_error(&page_context, id, offered)
+    redirect_or_show_error(&page_context, id, offered, "")
 }
 
 /// Cancels a pending transfer.
@@ -404,7 +429,7 @@ pub(crate) async fn cancel_transfer(
     posted: PostedForm<EmptyForm>,
 ) -> Result<Response, Problem> {
     let canceled = use_cases::cancel_transfer(&page_context.context(), posted.idempotency_key(), id).await;
-    redirect_or_show_error(&page_context, id, canceled)
+    redirect_or_show_error(&page_context, id, canceled, &format!("?notice={CANCELED_NOTICE}"))
 }
 
 /// Redirects to the ticket page, or shows it with the error.
@@ -412,8 +437,9 @@ fn redirect_or_show_error(
     page_context: &PageContext,
     id: TicketId,
     done: Result<(), Problem>,
+    query: &str,
 ) -> Result<Response, Problem> {
-    let Err(problem) = done else { return Ok(redirect_to(&format!("/tickets/{id}"))) };
+    let Err(problem) = done else { return Ok(redirect_to(&format!("/tickets/{id}{query}"))) };
     page_context.reject(problem, |problem| match LoadedTicket::load(page_context, id)? {
         Some(loaded)
             if loaded.caller_access(page_context, &page_context.credentials())

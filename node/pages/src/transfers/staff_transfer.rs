@@ -3,7 +3,7 @@
 use askama::Template;
 use axum::response::Response;
 use marquee_http::credentials::guest_tokens;
-use marquee_http::extract::Id;
+use marquee_http::extract::{Id, Query};
 use marquee_ledger::command::Secret;
 use marquee_ledger::orders::eligibility::{Action, Party, Prohibition};
 use marquee_ledger::orders::history::OrderAction;
@@ -14,6 +14,7 @@ use marquee_services::sales::input::{Contact, NAME_CHARS_MAX};
 use marquee_services::transfers::use_cases::transfer_as_staff;
 use marquee_views::orders::body::ticket_link;
 use marquee_views::orders::purchase_details::PurchaseDetails;
+use serde::Deserialize;
 
 use crate::back_office::access::OrganizerContext;
 use crate::back_office::forms::form::{
@@ -23,6 +24,7 @@ use crate::back_office::forms::form_state::FormState;
 use crate::back_office::view_models::Breadcrumb;
 use crate::site::error_pages::ProblemView;
 use crate::site::page_context::{PageLayout, PostedForm, random_token, redirect_to};
+use crate::transfers::buyer_transfer::{CANCELED_NOTICE, confirms_cancellation};
 
 #[derive(Template)]
 #[template(path = "transfers/staff/transfer.html")]
@@ -31,6 +33,8 @@ struct TransferPage {
     trail: Vec<Breadcrumb>,
     heading: String,
     problem: Option<ProblemView>,
+    /// Whether a transfer was just canceled.
+    has_new_code: bool,
     /// The performance's title and start.
     date: String,
     action: String,
@@ -52,12 +56,22 @@ struct PendingTransfer {
     request: String,
 }
 
+/// Names the result of the form that redirected here.
+#[derive(Debug, Deserialize)]
+pub(crate) struct TransferPageQuery {
+    #[serde(default)]
+    notice: String,
+}
+
 pub(crate) async fn show_transfer_form(
     organizer: OrganizerContext,
     Id(id): Id<OrderId>,
+    Query(TransferPageQuery { notice }): Query<TransferPageQuery>,
 ) -> Result<Response, Problem> {
     let (stored, _details) = organizer.load_order(id)?;
-    organizer.render(&build_page(&organizer, &stored.order, &FormState::default())?)
+    let mut page = build_page(&organizer, &stored.order, &FormState::default())?;
+    page.has_new_code = confirms_cancellation(&notice, &stored.order);
+    organizer.render(&page)
 }
 
 /// Offers the selected tickets, or cancels the transfer of the ticket in `withdraw`.
@@ -77,11 +91,12 @@ pub(crate) async fn submit_transfer(
     };
     let tickets = selected.iter().map(|ticket| ticket.parse::<TicketId>()).collect::<Result<Vec<_>, _>>();
     let tickets = tickets.map_err(|_error| Problem::not_found("ticket"))?;
+    let query = if recipient.is_none() { format!("?notice={CANCELED_NOTICE}") } else { String::new() };
     let context = organizer.context();
     let result = transfer_as_staff(&context, posted.idempotency_key(), id, tickets, recipient).await;
     let field_of = |pointer: &str| first_pointer_segment(pointer).replace("tickets", "ticket");
     if state.record_result(result, field_of)?.is_some() {
-        return Ok(redirect_to(&format!("{}/transfer", organizer.order_path(id))));
+        return Ok(redirect_to(&format!("{}/transfer{query}", organizer.order_path(id))));
     }
     organizer.show_rejected_form(&state, &build_page(&organizer, &stored.order, &state)?)
 }
@@ -105,6 +120,7 @@ fn build_page(
         trail,
         heading: localizer.t("org-transfer"),
         problem: state.problem_view(),
+        has_new_code: false,
         date: item.label(),
         action: format!("{back}/transfer"),
         back,
@@ -115,7 +131,7 @@ fn build_page(
     if item.seats.is_empty() {
         page.obstacles.push(localizer.t("org-transfer-no-ticket"));
     } else {
-        page.add_tickets(organizer, order, &item.seats, state)?;
+        page.add_tickets(organizer, order, &item.named_seats(app)?, state)?;
     }
     Ok(page)
 }

@@ -17,6 +17,8 @@ use marquee_services::waiting_room::settings::{
 use marquee_texts::Texts;
 
 use crate::back_office::access::OrganizerContext;
+use crate::back_office::forms::form::{Field, FieldOption, FormValues};
+use crate::back_office::forms::form_state::FormState;
 use crate::back_office::forms::validation_messages::translate_error;
 use crate::back_office::view_models::Breadcrumb;
 use crate::site::error_pages::ProblemView;
@@ -40,6 +42,8 @@ struct RoomPage {
     require_account: bool,
     message: String,
     message_max: usize,
+    original_settings: String,
+    original_message: String,
     others: Vec<OtherPerformance>,
 }
 
@@ -58,9 +62,6 @@ struct OtherPerformance {
     is_shared: bool,
 }
 
-/// The fields of a form. They are pairs because `performance` can occur several times.
-type Fields = Vec<(String, String)>;
-
 /// Shows the room, or the form that schedules one.
 pub(crate) async fn show_room(
     organizer: OrganizerContext,
@@ -73,18 +74,64 @@ pub(crate) async fn show_room(
 pub(crate) async fn change_room(
     organizer: OrganizerContext,
     Id(id): Id<PerformanceId>,
-    posted: PostedForm<Fields>,
+    posted: PostedForm<FormValues>,
 ) -> Result<Response, Problem> {
-    let fields = &posted.form;
-    match apply_form(&organizer.page_context, id, fields).await {
+    let localizer = &organizer.localizer;
+    let details = organizer.load_performance(id)?;
+    let status = scheduled_status(&organizer, id)?;
+    let current = match posted.form.get("action").as_str() {
+        "save" => stored_settings(&organizer, id, status.as_ref()),
+        _other => stored_message(status.as_ref()),
+    };
+    let form = FormState::from_submission(&posted).merged_with(&current);
+    let mut result = form.check_conflicts(localizer, || {
+        let others = other_performances(&organizer, &details, status.as_ref());
+        let options = others.into_iter().map(|other| FieldOption::new(other.id, other.label)).collect();
+        vec![
+            Field::text("message", localizer.t("org-room-message")),
+            Field::text("rate", localizer.t("org-room-rate")),
+            Field { options, ..Field::with_kind("checks", "performance", localizer.t("org-room-shared")) },
+        ]
+    });
+    if result.is_ok() {
+        result = apply_form(&organizer.page_context, id, &form.fields).await;
+    }
+    match result {
         Ok(()) => Ok(redirect_to(&format!("/organizer/performances/{id}/waiting-room"))),
         Err(problem) => organizer.reject(problem, |problem| {
             let mut page = build_page(&organizer, id)?;
             page.problem = Some(translate_problem(organizer.texts(), &problem));
-            page.restore_input(fields);
+            page.restore_input(&form.fields);
             Ok(page)
         }),
     }
+}
+
+fn scheduled_status(organizer: &OrganizerContext, id: PerformanceId) -> Result<Option<RoomStatus>, Problem> {
+    Ok(publish_status(&organizer.app.replica, id)?.filter(|status| status.mode == RoomMode::Scheduled))
+}
+
+/// Returns the room's settings, or the defaults of a new room.
+fn stored_settings(
+    organizer: &OrganizerContext,
+    id: PerformanceId,
+    status: Option<&RoomStatus>,
+) -> FormValues {
+    let rate = status.and_then(|status| status.settings.admissions_per_minute);
+    let mut values =
+        FormValues::from_pairs([("rate", rate.map(|rate| rate.to_string()).unwrap_or_default())]);
+    // Without a mail server, nobody can confirm an e-mail address.
+    let can_confirm = organizer.app.settings().cluster.mail.is_enabled();
+    let requires_account = status.map_or(can_confirm, |status| status.settings.require_account);
+    values.push_checkbox("require_account", "yes", requires_account);
+    for other in status.iter().flat_map(|status| &status.performances).filter(|other| **other != id) {
+        values.push("performance", other.to_string());
+    }
+    values
+}
+
+fn stored_message(status: Option<&RoomStatus>) -> FormValues {
+    FormValues::from_pairs(status.map(|status| ("message", status.message.clone())))
 }
 
 /// Explains a rejected form in the organizer's language. A field error starts with the label of its field.
@@ -101,38 +148,31 @@ fn translate_problem(texts: Texts, problem: &Problem) -> ProblemView {
     ProblemView::with_words(problem, format!("{label}: {}", translate_error(texts, &error.detail)))
 }
 
-fn field<'f>(fields: &'f [(String, String)], name: &str) -> Option<&'f str> {
-    fields.iter().find(|field| field.0 == name).map(|field| field.1.trim())
-}
-
 async fn apply_form(
     page_context: &PageContext,
     id: PerformanceId,
-    fields: &[(String, String)],
+    fields: &FormValues,
 ) -> Result<(), Problem> {
     let context = page_context.context();
-    let (paused, message) = match field(fields, "action") {
-        Some("save") => return schedule_room(&context, id, parse_settings(fields)?).await.map(drop),
-        Some("remove") => return close_room(&context, id, None).await,
-        Some("pause") => (Some(true), None),
-        Some("resume") => (Some(false), None),
-        Some("message") => (None, field(fields, "message").map(str::to_owned)),
-        Some(_) | None => return Err(Problem::new(kinds::INVALID_BODY)),
+    let (paused, message) = match fields.get("action").as_str() {
+        "save" => return schedule_room(&context, id, parse_settings(fields)?).await.map(drop),
+        "remove" => return close_room(&context, id, None).await,
+        "pause" => (Some(true), None),
+        "resume" => (Some(false), None),
+        "message" => (None, fields.contains("message").then(|| fields.get("message"))),
+        _unknown => return Err(Problem::new(kinds::INVALID_BODY)),
     };
     control_room(&context, id, WaitingRoomPatch { paused, message }).await.map(drop)
 }
 
-fn parse_settings(fields: &[(String, String)]) -> Result<WaitingRoomForm, Problem> {
-    let rate = field(fields, "rate").filter(|rate| !rate.is_empty()).map(str::parse::<u32>).transpose();
-    let others: Result<Vec<_>, _> = fields
-        .iter()
-        .filter(|field| field.0 == "performance")
-        .map(|field| field.1.parse::<PerformanceId>())
-        .collect();
+fn parse_settings(fields: &FormValues) -> Result<WaitingRoomForm, Problem> {
+    let rate = fields.get_non_empty("rate").map(|rate| rate.parse::<u32>()).transpose();
+    let others: Result<Vec<PerformanceId>, _> =
+        fields.get_all("performance").iter().map(|id| id.parse()).collect();
     Ok(WaitingRoomForm {
         admissions_per_minute: rate
             .map_err(|_invalid| Problem::invalid("/admissions_per_minute", "must be a whole number"))?,
-        require_account: Some(field(fields, "require_account").is_some()),
+        require_account: Some(fields.contains("require_account")),
         performance_ids: Some(others.map_err(|_invalid| Problem::not_found("performance"))?),
     })
 }
@@ -144,32 +184,30 @@ impl RoomPage {
     }
 
     /// Shows the values of a rejected form again.
-    fn restore_input(&mut self, fields: &[(String, String)]) {
-        if let Some(message) = field(fields, "message") {
-            message.clone_into(&mut self.message);
+    fn restore_input(&mut self, fields: &FormValues) {
+        if fields.contains("message") {
+            self.message = fields.get("message");
         }
-        if let Some(rate) = field(fields, "rate") {
-            rate.clone_into(&mut self.rate);
-            self.require_account = field(fields, "require_account").is_some();
+        if fields.contains("rate") {
+            self.rate = fields.get("rate");
+            self.require_account = fields.contains("require_account");
+            let shared = fields.get_all("performance");
             for other in &mut self.others {
-                other.is_shared = fields.iter().any(|field| field.1 == other.id);
+                other.is_shared = shared.contains(&other.id);
             }
         }
     }
 }
 
 fn build_page(organizer: &OrganizerContext, id: PerformanceId) -> Result<RoomPage, Problem> {
-    let app = &organizer.app;
     let localizer = &organizer.localizer;
     let details = organizer.load_performance(id)?;
-    let status = publish_status(&app.replica, id)?.filter(|status| status.mode == RoomMode::Scheduled);
+    let status = scheduled_status(organizer, id)?;
     let status = status.as_ref();
     let schedule = details.performance.schedule;
     let opens_at_ms = status.map_or(schedule.on_sale_from_ms, |status| status.sale.opens_at_ms);
     let when = localizer.format_time(schedule.starts_at_ms, &details.zone);
-    let rate = status.and_then(|status| status.settings.admissions_per_minute);
-    // Without a mail server, nobody can confirm an e-mail address.
-    let can_confirm = app.settings().cluster.mail.is_enabled();
+    let settings = stored_settings(organizer, id, status);
     Ok(RoomPage {
         frame: organizer.layout(NavItem::Organize),
         trail: Breadcrumb::performance_trail(localizer, &details, &when),
@@ -177,11 +215,13 @@ fn build_page(organizer: &OrganizerContext, id: PerformanceId) -> Result<RoomPag
         lead: localizer.with("sale-begins", "when", &localizer.format_time(opens_at_ms, &details.zone).text),
         problem: None,
         room: status.map(|status| LiveRoom::new(organizer, status)),
-        rate: rate.map_or_else(String::new, |rate| rate.to_string()),
+        rate: settings.get("rate"),
         rate_max: *ADMISSIONS_PER_MINUTE_RANGE.end(),
-        require_account: status.map_or(can_confirm, |status| status.settings.require_account),
+        require_account: settings.contains("require_account"),
         message: status.map_or_else(String::new, |status| status.message.clone()),
         message_max: MESSAGE_CHARS_MAX,
+        original_settings: settings.original(),
+        original_message: stored_message(status).original(),
         others: other_performances(organizer, &details, status),
     })
 }

@@ -7,18 +7,19 @@ use axum::response::Response;
 use marquee_http::extract::{Id, Query};
 use marquee_ledger::PerformanceId;
 use marquee_ledger::command::Holder;
+use marquee_ledger::holds::hold::CustomerKey;
 use marquee_services::problem::{Problem, kinds};
 use marquee_services::sales::PerformanceDetails;
 use marquee_services::waitlist::offers::ConfirmationToken;
 use marquee_services::waitlist::use_cases::{
-    add_party, confirm_party, load_party, remove_party, unconfirmed_party,
+    add_party, confirm_party, load_party, own_entries, remove_party, unconfirmed_party,
 };
 use marquee_views::waitlist::links::{acceptance_path, decode_confirmation_token, decode_token, entry_path};
 use marquee_views::waitlist::wording::{describe_offer, describe_party, describe_performance};
 use serde::Deserialize;
 
 use crate::holds::seat_selection::show_rejected_form;
-use crate::site::page_context::{PageContext, PageLayout, PostedForm, redirect_to};
+use crate::site::page_context::{PageContext, PageLayout, PostedForm, ok_within_timeout, redirect_to};
 use crate::waitlist::party_form::PartyForm;
 
 #[derive(Template)]
@@ -31,7 +32,24 @@ struct WaitlistPage {
     event_href: String,
     facts: Vec<String>,
     accept_href: Option<String>,
+    /// States what the button of `form` gives up.
+    warning: Option<String>,
     form: Option<TokenForm>,
+}
+
+/// The signed-in visitor's entry on a performance's list.
+pub(crate) struct OwnEntry {
+    pub(crate) href: String,
+    pub(crate) has_offer: bool,
+}
+
+impl OwnEntry {
+    /// Also returns `None` if the lookup fails or is slow.
+    pub(crate) async fn find(page_context: &PageContext, id: PerformanceId) -> Option<Self> {
+        let context = page_context.context();
+        let (_performance, status) = ok_within_timeout(own_entries(&context, Some(id))).await?.pop()?;
+        Some(Self { href: entry_path(id, status.entry.token()), has_offer: status.hold.is_some() })
+    }
 }
 
 /// A button that posts the page's token.
@@ -55,6 +73,10 @@ pub(crate) async fn join(
     Id(id): Id<PerformanceId>,
     posted: PostedForm<PartyForm>,
 ) -> Result<Response, Problem> {
+    // In an older tab, another party would replace the entry and move it to the end of the list.
+    if let Some(entry) = OwnEntry::find(&page_context, id).await {
+        return Ok(redirect_to(&entry.href));
+    }
     match add_party(&page_context.context(), id, posted.form.to_request(), posted.derive_token()).await {
         Ok(Some(token)) => Ok(redirect_to(&entry_path(id, token))),
         Ok(None) => Ok(redirect_to(&format!("/waitlist/{id}/confirmation"))),
@@ -78,10 +100,14 @@ pub(crate) async fn show_confirmation(
             "waitlist-inbox-words",
         ));
     }
-    let (party, _contact) =
+    let (party, contact) =
         unconfirmed_party(&page_context.context(), id, parse_confirmation(&token)?).await?;
     let mut page = build_page(&page_context, &details, "waitlist-confirm", "waitlist-confirm-words");
     page.facts.extend(describe_party(&page_context.app, texts, &details, &party)?);
+    let earlier = page_context.app.selling.live_party(id, CustomerKey::from_email(&contact.email))?;
+    if earlier.is_some_and(|entry| entry.offer.is_none() && entry.party != party) {
+        page.warning = Some(texts.t("waitlist-replace-words").into_owned());
+    }
     let action = format!("/waitlist/{id}/confirmation");
     let label = texts.t("returns-tell").into_owned();
     page.form = Some(TokenForm { action, token, label, is_primary: true });
@@ -126,6 +152,7 @@ pub(crate) async fn show_entry(
     } else {
         let mut page = build_page(&page_context, &details, "waitlist-joined", "waitlist-joined-words");
         page.facts.extend(describe_party(&page_context.app, texts, &details, &status.entry.party)?);
+        page.warning = Some(texts.t("waitlist-leave-words").into_owned());
         (page, texts.t("waitlist-leave"))
     };
     let action = format!("/waitlist/{id}");
@@ -189,6 +216,7 @@ fn build_page(
         event_href: page_context.event_href(&details.event),
         facts: describe_performance(texts, details),
         accept_href: None,
+        warning: None,
         form: None,
     }
 }

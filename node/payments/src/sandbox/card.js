@@ -47,5 +47,7 @@ addEventListener("message", ({ data, source }) => {
 });
 
 fill();
-new ResizeObserver(() => tell({ height: Math.ceil(document.documentElement.getBoundingClientRect().height) })).observe(document.documentElement);
-tell({ title: document.title });
+const height = () => Math.ceil(document.documentElement.getBoundingClientRect().height);
+new ResizeObserver(() => tell({ height: height() })).observe(document.documentElement);
+// Browsers run no observers in a cross-origin frame that is off screen, so the first message has the height too.
+tell({ title: document.title, height: height() });

@@ -78,7 +78,7 @@
 //! The newest [`Limits::intents`] intents and refunds are retained. Older ones are evicted with their
 //! idempotency keys; an open intent is canceled first, which emits an event. The queue of undelivered events
 //! is bounded too: the oldest event is dropped and counted. Stopping the server discards all state, including
-//! undelivered events.
+//! undelivered events. A refund of an intent from before a restart therefore succeeds without a check of its amount.
 
 mod approval_page;
 mod bounded_store;

@@ -170,7 +170,10 @@ impl IntentRecord {
 /// A stored refund.
 pub(super) struct RefundRecord {
     pub(super) fingerprint: RequestHash,
-    pub(super) intent: u64,
+    /// The number of the intent, or `None` for one from before a restart.
+    pub(super) intent: Option<u64>,
+    /// The connected account.
+    pub(super) account: Option<String>,
     pub(super) intent_id: String,
     pub(super) order: String,
     pub(super) key: Arc<str>,

@@ -239,26 +239,12 @@ impl SandboxState {
             return if same { Ok(self.refund_view(number, record)) } else { Err(Rejection::KeyReused) };
         }
         self.check_owner(new.scope.as_ref().map(|scope| scope.account.as_str()), &new.intent)?;
-        let intent = self.intent_number(&new.intent)?;
-        let record = self.intents.get(intent).ok_or(Rejection::NoSuchIntent)?;
-        if record.status != IntentState::Succeeded {
-            return Err(Rejection::NotCaptured);
-        }
-        if record.currency != new.currency {
-            return Err(Rejection::CurrencyMismatch);
-        }
-        let left_minor = record.captured_minor - record.refunded_minor;
-        if new.amount_minor > left_minor {
-            return Err(Rejection::AmountTooLarge { left_minor });
-        }
+        let intent = self.refundable_intent(&new)?;
 
         // From here on nothing fails.
-        let fails = record.card == TestCardKind::RefundFails;
+        let record = intent.and_then(|number| self.intents.get(number));
+        let fails = record.is_some_and(|record| record.card == TestCardKind::RefundFails);
         let returns_fee = new.scope.as_ref().is_some_and(|scope| scope.fee_minor > 0);
-        self.update_intent(intent, |record| {
-            record.refunded_minor += new.amount_minor;
-            record.refunded_with_fee_minor += if returns_fee { new.amount_minor } else { 0 };
-        });
         self.evict_refund_if_full();
         let key: Arc<str> = Arc::from(key);
         let number = self.refunds.push(
@@ -267,6 +253,7 @@ impl SandboxState {
                 returns_fee,
                 fingerprint: new.fingerprint,
                 intent,
+                account: new.scope.map(|scope| scope.account),
                 intent_id: new.intent,
                 order: new.order,
                 key,
@@ -277,10 +264,14 @@ impl SandboxState {
                 metadata: new.metadata,
             },
         );
-        self.update_intent(intent, |record| {
-            record.refunds.push(number);
-            record.refund_history.push(number);
-        });
+        if let Some(intent) = intent {
+            self.update_intent(intent, |record| {
+                record.refunded_minor += new.amount_minor;
+                record.refunded_with_fee_minor += if returns_fee { new.amount_minor } else { 0 };
+                record.refunds.push(number);
+                record.refund_history.push(number);
+            });
+        }
         self.stats.refunds += 1;
         self.stats.refunded_minor += new.amount_minor;
         let (delay, end) = match fails {
@@ -298,6 +289,34 @@ impl SandboxState {
         }
         let record = self.refunds.get(number).ok_or(Rejection::NoSuchRefund)?;
         Ok(self.refund_view(number, record))
+    }
+
+    /// Checks a refund against its intent, and returns the intent's number. Returns `None` for an intent from before a
+    /// restart: its record is gone, but orders keep their payments when a demo restarts.
+    fn refundable_intent(&self, new: &NewRefund) -> Result<Option<u64>, Rejection> {
+        if self.is_intent_of_earlier_run(&new.intent) {
+            return Ok(None);
+        }
+        let number = self.intent_number(&new.intent)?;
+        let record = self.intents.get(number).ok_or(Rejection::NoSuchIntent)?;
+        if record.status != IntentState::Succeeded {
+            return Err(Rejection::NotCaptured);
+        }
+        if record.currency != new.currency {
+            return Err(Rejection::CurrencyMismatch);
+        }
+        let left_minor = record.captured_minor - record.refunded_minor;
+        if new.amount_minor > left_minor {
+            return Err(Rejection::AmountTooLarge { left_minor });
+        }
+        Ok(Some(number))
+    }
+
+    fn is_intent_of_earlier_run(&self, id: &str) -> bool {
+        let parts = id.strip_prefix("pi_").and_then(|rest| rest.split_once('_'));
+        parts.is_some_and(|(run, number)| {
+            run != self.setup.run && u32::from_str_radix(run, 16).is_ok() && number.parse::<u64>().is_ok()
+        })
     }
 
     /// Returns the refund created with `key`.
@@ -497,15 +516,19 @@ impl SandboxState {
         let amount_minor = record.amount_minor;
         let returns_fee = record.returns_fee;
         if end == RefundState::Failed {
-            self.update_intent(intent, |record| {
-                record.refund_history.retain(|other| *other != number);
-                record.refund_history.push(number);
-                record.refunded_minor -= amount_minor;
-                record.refunded_with_fee_minor -= if returns_fee { amount_minor } else { 0 };
-            });
             self.stats.refunded_minor -= amount_minor;
         }
-        self.update_balance(now_ms, intent);
+        if let Some(intent) = intent {
+            if end == RefundState::Failed {
+                self.update_intent(intent, |record| {
+                    record.refund_history.retain(|other| *other != number);
+                    record.refund_history.push(number);
+                    record.refunded_minor -= amount_minor;
+                    record.refunded_with_fee_minor -= if returns_fee { amount_minor } else { 0 };
+                });
+            }
+            self.update_balance(now_ms, intent);
+        }
         self.emit_refund_event(now_ms, number);
     }
 

@@ -111,9 +111,10 @@ impl SandboxState {
 
     /// Rejects the id of another account's intent, refund or dispute as if it did not exist.
     pub(in crate::sandbox) fn check_owner(&self, account: Option<&str>, id: &str) -> Result<(), Rejection> {
-        let (intent, rejection) = if let Some(number) = self.parse_id_number("re", id) {
-            (self.refunds.get(number).map(|refund| refund.intent), Rejection::NoSuchRefund)
-        } else if let Some(number) = self.parse_id_number("dp", id) {
+        if let Some(refund) = self.parse_id_number("re", id).and_then(|number| self.refunds.get(number)) {
+            return if refund.account.as_deref() == account { Ok(()) } else { Err(Rejection::NoSuchRefund) };
+        }
+        let (intent, rejection) = if let Some(number) = self.parse_id_number("dp", id) {
             (Some(number), Rejection::NoSuchDispute)
         } else {
             (self.parse_id_number("pi", id), Rejection::NoSuchIntent)
@@ -128,7 +129,9 @@ impl SandboxState {
     pub(super) fn event_account(&self, subject: &EventPayload) -> Option<String> {
         let intent = match subject {
             EventPayload::Intent(view) => &view.id,
-            EventPayload::Refund(view) => &view.intent,
+            EventPayload::Refund(view) => {
+                return self.refunds.get(self.parse_id_number("re", &view.id)?)?.account.clone();
+            }
             EventPayload::Dispute(view) => &view.intent,
             EventPayload::Account(view) => return Some(view.id.clone()),
         };

@@ -249,3 +249,15 @@ fn ids_of_another_run_and_guessed_pages_are_not_found() {
         assert_eq!(book.intent(id), Err(Rejection::NoSuchIntent), "{id}");
     }
 }
+
+#[test]
+fn a_payment_from_before_a_restart_can_be_refunded() {
+    let mut book = default_state();
+    let refund = book.refund(0, "key", new_refund("pi_ffffffff_7", 500)).unwrap();
+    assert_eq!((refund.status, refund.intent.as_str()), (RefundState::Succeeded, "pi_ffffffff_7"));
+    assert_eq!(book.refund(0, "key", new_refund("pi_ffffffff_7", 500)).unwrap().id, refund.id);
+    assert_eq!(take_event_statuses(&mut book), ["refund succeeded"]);
+    for unknown in ["pi_0a0b0c0d_7", "pi_none", "pi_other_7"] {
+        assert_eq!(book.refund(0, unknown, new_refund(unknown, 500)).err(), Some(Rejection::NoSuchIntent));
+    }
+}

@@ -7,7 +7,7 @@
 
 use std::sync::atomic::Ordering;
 
-use marquee_texts::{Locale, Texts};
+use marquee_texts::{Locale, Texts, closest_tag};
 use serde::Deserialize;
 
 use super::{
@@ -187,8 +187,7 @@ fn describe(details: &PurchaseDetails) -> String {
 /// Returns Checkout's `locale` for a language tag. Stripe rejects one that it does not offer, and without any it uses
 /// the browser's.
 fn stripe_locale(tag: &str) -> Option<&'static str> {
-    let find = |tag: &str| CHECKOUT_LOCALES.split(' ').find(|offered| *offered == tag);
-    find(tag).or_else(|| find(tag.split_once('-')?.0))
+    closest_tag(tag, CHECKOUT_LOCALES.split(' '))
 }
 
 #[cfg(test)]
@@ -199,5 +198,7 @@ mod tests {
     fn only_a_locale_that_stripe_offers_is_sent() {
         let locales = ["fr", "pt-BR", "de-CH", "cy", ""].map(stripe_locale);
         assert_eq!(locales, [Some("fr"), Some("pt-BR"), Some("de"), None, None]);
+        let locales = ["zh-Hant", "zh-Hans", "pt-PT", "es-MX", "no"].map(stripe_locale);
+        assert_eq!(locales, ["zh-TW", "zh", "pt", "es-419", "nb"].map(Some));
     }
 }

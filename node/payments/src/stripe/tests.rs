@@ -384,6 +384,21 @@ async fn statuses_are_mapped_as_documented() {
     assert!(matches!(declined, IntentStatus::Failed { code, .. } if code == "card_declined"));
 }
 
+#[test]
+fn a_decline_has_its_reason_unless_that_suggests_fraud() {
+    for (reason, expected) in [
+        ("insufficient_funds", "insufficient_funds"),
+        ("lost_card", "card_declined"),
+        ("stolen_card", "card_declined"),
+        ("fraudulent", "card_declined"),
+        ("a_future_reason", "card_declined"),
+    ] {
+        let json = shape!("intent_declined").replace("generic_decline", reason);
+        let intent = Intent::try_from(serde_json::from_str::<IntentObject>(&json).unwrap()).unwrap();
+        assert!(matches!(intent.status, IntentStatus::Failed { code, .. } if code == expected), "{reason}");
+    }
+}
+
 #[tokio::test]
 async fn errors_map_to_expected_outcomes() {
     let replay = MockStripe::start().await;

@@ -156,21 +156,42 @@ pub(super) struct ErrorBody {
     pub(super) error: ErrorObject,
 }
 
+/// The decline codes (<https://docs.stripe.com/declines/codes>) that tell a buyer what to do. All others, including those
+/// for lost, stolen and suspicious cards, stay `card_declined`, because buyers can read the code in the API.
+const PUBLIC_DECLINE_CODES: [&str; 14] = [
+    "authentication_required",
+    "card_not_supported",
+    "currency_not_supported",
+    "expired_card",
+    "incorrect_address",
+    "incorrect_cvc",
+    "incorrect_number",
+    "incorrect_zip",
+    "insufficient_funds",
+    "invalid_cvc",
+    "invalid_expiry_month",
+    "invalid_expiry_year",
+    "issuer_not_available",
+    "processing_error",
+];
+
 /// An error, also as an intent's `last_payment_error`.
 #[derive(Clone, Debug, Deserialize)]
 pub(super) struct ErrorObject {
     #[serde(rename = "type")]
     kind: String,
     code: Option<String>,
+    decline_code: Option<String>,
     message: Option<String>,
     param: Option<String>,
     pub(super) payment_intent: Option<Box<IntentObject>>,
 }
 
 impl ErrorObject {
-    /// Returns Stripe's error code, or the error type if there is no code.
+    /// Returns the reason for a decline if the buyer may see it, or else Stripe's error code, or else the error type.
     pub(super) fn code(&self) -> String {
-        self.code.clone().unwrap_or_else(|| self.kind.clone())
+        let reason = self.decline_code.as_deref().filter(|reason| PUBLIC_DECLINE_CODES.contains(reason));
+        reason.or(self.code.as_deref()).unwrap_or(&self.kind).to_owned()
     }
 
     /// Returns Stripe's error message. For card errors it may be shown to the customer.

@@ -170,20 +170,22 @@ impl SalesService {
         }
     }
 
-    /// Returns the seller's current text for an order's donation. It is empty if the order has no donation, or if the
-    /// performance now collects for another cause.
+    /// Returns the seller's text for the cause of an order's donation, even if the performance now collects for another one.
+    /// It is empty if the order has no donation.
     #[must_use]
     pub fn donation_note(&self, order: &Order) -> String {
+        let donation = order.lines().iter().find(|line| line.kind == LineKind::Donation);
+        let Some(donation) = donation else { return String::new() };
         let catalog = self.0.replica.catalog_cache().read();
+        let supplement = catalog.performance_supplement(order.performance);
         let is_current = catalog.performance_or_draft(order.performance).is_some_and(|performance| {
-            let cause = performance.sale.rules().donation.as_ref().map(|donation| &donation.name);
-            order.lines().iter().any(|line| line.kind == LineKind::Donation && Some(&line.name) == cause)
+            performance.sale.rules().donation.as_ref().is_some_and(|cause| cause.name == donation.name)
         });
         if is_current {
-            catalog.performance_supplement(order.performance).donation_note.clone()
-        } else {
-            String::new()
+            return supplement.donation_note.clone();
         }
+        let former = supplement.former_causes.iter().find(|(cause, _note)| *cause == donation.name);
+        former.map(|(_cause, note)| note.clone()).unwrap_or_default()
     }
 
     /// Returns the descriptions that a performance's seller has given its tax rates.

@@ -22,6 +22,7 @@ pub mod phone_orders;
 pub mod queries;
 pub mod reports;
 mod reservation_lookup;
+mod reservation_notices;
 pub mod reservations;
 mod search;
 pub mod seating;

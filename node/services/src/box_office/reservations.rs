@@ -1,5 +1,5 @@
-//! Makes and releases reservations, and determines which of their customers staff should call. The customer of a
-//! reservation is not notified of changes.
+//! Makes and releases reservations, and determines which of their customers staff should call. A customer is
+//! e-mailed only if the performance is canceled and the reservation has a payment link.
 
 use marquee_compile_once::compile_once;
 use marquee_ledger::box_office::till::{DeskCommand, Reservation};

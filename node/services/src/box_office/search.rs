@@ -10,7 +10,7 @@ use marquee_ledger::catalog::layout::SeatIndex;
 use marquee_ledger::change::SeatStatus;
 use marquee_ledger::orders::order::TicketStatus;
 use marquee_ledger::packages::{MAX_RENEWALS, Renewal, RenewalStatus};
-use marquee_ledger::{HoldId, OfficeId, Order, OrderId, PackageId, PerformanceId, RenewalId};
+use marquee_ledger::{BookingNumber, HoldId, OfficeId, Order, OrderId, PackageId, PerformanceId, RenewalId};
 use marquee_search::fold::fold;
 use marquee_state::catalog::entity::Performance;
 
@@ -25,6 +25,7 @@ use crate::orders::search::order_search::{
     search_purchases,
 };
 use crate::orders::search::references::{orders_of_caller, referenced_orders};
+use crate::orders::shown_number::numbered_order;
 
 /// Maximum number of performances that one page of a venue-wide search reads.
 const PERFORMANCES_PER_PAGE_MAX: usize = 500;
@@ -58,14 +59,27 @@ fn is_findable(order: &Order) -> bool {
 }
 
 /// Looks up `text` as a booking number, invoice number, transfer reference, or an imported order's number or barcode.
-/// Returns `None` if the venue has no such order.
+/// A booking number also finds the other orders whose tickets show it, if `is_in_scope` accepts them. Returns `None` if
+/// the venue has no such order.
 pub(super) fn find_by_number(
     replica: &Replica,
     office: OfficeId,
     text: &str,
+    is_in_scope: &dyn Fn(&Order) -> bool,
 ) -> Result<Option<Matches>, Failure> {
     let snapshot = replica.snapshot()?;
-    let orders = referenced_orders(&snapshot.sales_index()?, &snapshot.ledger()?, &[office.venue()], text)?;
+    let ledger = snapshot.ledger()?;
+    let mut orders = referenced_orders(&snapshot.sales_index()?, &ledger, &[office.venue()], text)?;
+    let compact = |text: &str| text.replace(|letter: char| !letter.is_alphanumeric(), "").to_uppercase();
+    let is_typed = |id: OrderId| compact(text).contains(&compact(&BookingNumber::from(id).to_string()));
+    let mut sharing = Vec::new();
+    for named in orders.iter().filter(|order| order.has_other_orders() && is_typed(order.id)) {
+        let purchase = ledger.purchase(named.id)?.map(|purchase| purchase.orders).unwrap_or_default();
+        let others = purchase.iter().filter(|other| other.id != named.id && is_in_scope(other));
+        sharing.extend(others.filter(|other| numbered_order(other, &purchase) == named.id).cloned());
+    }
+    orders.append(&mut sharing);
+    orders.sort_by_key(|order| !is_in_scope(order));
     Ok((!orders.is_empty()).then(|| Matches::new(orders, Vec::new())))
 }
 

@@ -16,12 +16,15 @@ use super::read_ledger;
 use super::seating::Seating;
 use super::tills::quotes::quote_return;
 use crate::orders::permissions::CallerCredentials;
+use crate::orders::shown_number::read_numbered_order;
 use crate::{NodeServices, Problem};
 
 /// An order with the ledger's records about it.
 pub struct StaffOrder {
     /// The order itself.
     pub order: Order,
+    /// The booking number on the order's tickets.
+    pub number: BookingNumber,
     /// The order's performance.
     pub seating: Seating,
     /// One entry for each of the order's tickets.
@@ -104,6 +107,7 @@ impl StaffOrder {
             Ok(quote_return(node.replica(), office, &order, tickets, 0)?.lines.amount)
         };
         Ok(Self {
+            number: read_ledger(node.replica(), |ledger| read_numbered_order(ledger, &order))?.into(),
             owed: return_amount(&[])?,
             return_amount: return_amount(&order.valid_ticket_indices())?,
             invoice_due: read_invoice_due(node, &order)?,
@@ -184,12 +188,6 @@ impl StaffOrder {
 #[must_use]
 pub const fn buyer_credentials(order: &Order) -> CallerCredentials {
     CallerCredentials { account: None, token: Some(order.secret), ticket_token: None }
-}
-
-/// Returns the number that the buyer knows. The e-mail about a seat move has only that of the purchase.
-#[must_use]
-pub fn shown_number(order: &Order) -> BookingNumber {
-    BookingNumber::from(if order.is_seat_move() { order.purchase_id() } else { order.id })
 }
 
 /// Returns the checkout questions that are meant for door staff, each with the buyer's answer.

@@ -182,10 +182,11 @@ fn find_matches(
     }
     let is_per_purchase = query.is_per_purchase && query.is_venue_wide;
     let row_of = |order: &Order| if is_per_purchase { order.purchase_id() } else { order.id };
-    let mut numbered = search::find_by_number(replica, office, text)?.unwrap_or_default();
+    let is_in_scope = |order: &Order| query.is_venue_wide || performances.contains(&order.performance);
+    let is_sought = |order: &Order| performances.is_empty() || is_in_scope(order);
+    let mut numbered = search::find_by_number(replica, office, text, &is_sought)?.unwrap_or_default();
     // Another system's order number can also be a name, a seat or a phone number, so it does not end the search.
     let is_exact = numbered.orders.iter().any(|order| !order.is_imported());
-    let is_in_scope = |order: &Order| query.is_venue_wide || performances.contains(&order.performance);
     numbered.orders.extend(search::find_by_phone(replica, office, text)?.into_iter().filter(is_in_scope));
     let mut listed = BTreeSet::new();
     numbered.orders.retain(|order| listed.insert(row_of(order)));

@@ -238,7 +238,8 @@ impl CapacityPlan {
     ) -> Result<Problem, Problem> {
         let zone = context.replica().catalog_cache().read().time_zone(performance.venue);
         let start = format_local_time(performance.schedule.starts_at_ms, &zone).replace('T', " ");
-        let when = start.get(.."2027-03-18 19:30".len()).unwrap_or(&start);
+        let minute = start.get(.."2027-03-18 19:30".len()).unwrap_or(&start);
+        let when = format!("{minute} ({})", zone.iana_name().unwrap_or("UTC"));
         #[allow(clippy::wildcard_enum_match_arm, reason = "the enum is not exhaustive")]
         let (field, area, detail) = match refusal {
             CapacityRefusal::BelowTaken { area, taken } => (

@@ -51,6 +51,16 @@ impl CatalogWriter {
         Ok(())
     }
 
+    /// Checks that an event can be deleted with its performances, and changes nothing.
+    ///
+    /// # Errors
+    /// See [`delete_event`](Self::delete_event).
+    #[compile_once]
+    pub async fn check_event_deletion(&self, event: EventId) -> Result<(), Problem> {
+        self.authorize(&Action::DeleteEvent { event, version: None }).map_err(WriteError::Refused)?;
+        self.deletable_performances(event, None).await.map(drop)
+    }
+
     /// Checks all performances in advance, so that a refusal does not leave the event half deleted. Returns none for
     /// an outdated `version`, which the event's deletion then reports.
     async fn deletable_performances(

@@ -8,17 +8,19 @@ use marquee_ledger::checkout::guest_list::{
     Guest, GuestAddition, GuestPlacement, MAX_GUEST_TICKETS, MAX_GUESTS, is_same_guest,
 };
 use marquee_ledger::command::Secret;
-use marquee_ledger::orders::order::Buyer;
+use marquee_ledger::orders::order::{Buyer, TicketStatus};
 use marquee_ledger::store::read::Reader;
 use marquee_ledger::{Command, FatalError, Order, OrderId, Outcome, PerformanceId, RequestKey, TicketId};
 use marquee_state::accounts::EmailAddress;
 use marquee_state::organizations::Permission;
+use marquee_state::partition::Partition;
 
 use super::guest_lines::GuestLine;
 use crate::box_office::read_ledger;
 use crate::context::quotas::Quotas;
 use crate::holds::use_cases::seat_problem;
 use crate::orders::access::{ActingAs, authorize_performance};
+use crate::orders::queries::orders::{UnreachableBuyers, UnreachableBuyersQuery};
 use crate::organizations::suspension;
 use crate::refunds::use_cases::{RefundInput, refund};
 use crate::sales::SalesError;
@@ -152,8 +154,51 @@ impl LineStatus {
 #[compile_once]
 pub async fn list(context: &RequestContext, performance: PerformanceId) -> Result<Vec<ListedGuest>, Problem> {
     authorize_performance(context, Permission::ViewOrders, performance)?;
-    let (guests, _newest) = load(context, performance).await?;
+    let (guests, _newest) = load(context, performance, Order::is_on_guest_list).await?;
     Ok(guests)
+}
+
+/// Returns the guests that a canceled performance had, with the number of tickets that they lost.
+///
+/// # Errors
+/// See [`list`].
+#[compile_once]
+pub async fn list_canceled(
+    context: &RequestContext,
+    performance: PerformanceId,
+) -> Result<Vec<ListedGuest>, Problem> {
+    authorize_performance(context, Permission::ViewOrders, performance)?;
+    let (mut guests, _newest) =
+        load(context, performance, |order| order.is_comp() && count_lost_tickets(order) > 0).await?;
+    for guest in &mut guests {
+        guest.tickets = count_lost_tickets(&guest.order);
+    }
+    Ok(guests)
+}
+
+/// Orders are canceled in batches, so a canceled performance can still have valid tickets.
+fn count_lost_tickets(order: &Order) -> usize {
+    let tickets = order.tickets.iter();
+    tickets.filter(|ticket| ticket.cancelled_with_performance || ticket.status == TicketStatus::Valid).count()
+}
+
+/// Returns the guests and other buyers who have valid tickets but no e-mail address. It runs on any node, and finds none
+/// while the venue's home node has an older version.
+///
+/// # Errors
+/// If the caller may not view the performance's orders, or the venue's home node does not respond.
+#[compile_once]
+pub async fn list_without_email(
+    context: &RequestContext,
+    performance: PerformanceId,
+) -> Result<UnreachableBuyers, Problem> {
+    authorize_performance(context, Permission::ViewOrders, performance)?;
+    let replica = context.replica();
+    let venue = Partition::Venue(performance.partition());
+    match replica.context().query_owner(replica.id(), venue, UnreachableBuyersQuery(performance)).await {
+        Err(Failure::TooNew { .. }) => Ok(UnreachableBuyers::default()),
+        result => Ok(result?),
+    }
 }
 
 /// Checks new guests without adding them.
@@ -172,7 +217,7 @@ pub async fn preview(
     }
     let reason = validate_reason(&new.reason)?;
     let (placement, available) = resolve_placement(context, performance, &new)?;
-    let (listed, checked_until) = load(context, performance).await?;
+    let (listed, checked_until) = load(context, performance, Order::is_on_guest_list).await?;
     let quantity_max = context.selling().max_seats_per_hold();
     let mut lines = Vec::new();
     let mut added: Vec<Buyer> = Vec::new();
@@ -335,19 +380,21 @@ fn secret_for(secret: Secret, line: &GuestLine) -> Secret {
     Secret(u128::from_be_bytes(bytes))
 }
 
-/// Returns the guests in alphabetical order, and the performance's newest order.
+/// Returns the buyers of the orders that `is_listed` accepts in alphabetical order, and the performance's newest order.
 async fn load(
     context: &RequestContext,
     performance: PerformanceId,
+    is_listed: fn(&Order) -> bool,
 ) -> Result<(Vec<ListedGuest>, Option<OrderId>), Failure> {
     let replica = context.replica().clone();
-    let read = move || read_ledger(&replica, |ledger| read_guests(ledger, performance));
+    let read = move || read_ledger(&replica, |ledger| read_guests(ledger, performance, is_listed));
     tokio::task::spawn_blocking(read).await.map_err(|_stopped| Failure::Stopping)?
 }
 
 fn read_guests(
     ledger: &Reader<'_>,
     performance: PerformanceId,
+    is_listed: fn(&Order) -> bool,
 ) -> Result<(Vec<ListedGuest>, Option<OrderId>), FatalError> {
     let mut guests: Vec<ListedGuest> = Vec::new();
     let mut newest = None;
@@ -358,7 +405,7 @@ fn read_guests(
             return Ok((guests, newest));
         };
         newest = Some(last.id);
-        for order in orders.into_iter().filter(Order::is_on_guest_list) {
+        for order in orders.into_iter().filter(is_listed) {
             guests.push(read_guest(ledger, order)?);
         }
     }

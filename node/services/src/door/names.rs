@@ -8,7 +8,6 @@ use super::snapshot::Door;
 use super::summary::version_of;
 use super::tickets::{DoorOrder, TicketHolder};
 use crate::Problem;
-use crate::box_office::staff_orders::shown_number;
 
 /// Consecutive orders of a performance.
 pub struct NameBatch {
@@ -69,7 +68,7 @@ impl NameBatch {
                 .valid_tickets()
                 .filter_map(|(index, _ticket)| entry.holder(u8::try_from(index).ok()?));
             ListedGuest {
-                number: shown_number(&entry.order),
+                number: entry.numbered.into(),
                 name: entry.order.buyer.name.clone(),
                 tickets: tickets.collect(),
             }

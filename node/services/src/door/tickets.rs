@@ -10,13 +10,14 @@ use marquee_ledger::orders::order::{Ticket, TicketStatus};
 use marquee_ledger::pricing::OrderLine;
 use marquee_ledger::store::read::Reader;
 use marquee_ledger::tickets::attendees::Attendees;
-use marquee_ledger::{BookingNumber, FatalError, Order, PerformanceId, TicketId};
+use marquee_ledger::{BookingNumber, FatalError, Order, OrderId, PerformanceId, TicketId};
 use serde::Serialize;
 
 use crate::box_office::read_ledger;
 use crate::box_office::seating::Seating;
-use crate::box_office::staff_orders::{add_ons, door_answers, shown_number};
+use crate::box_office::staff_orders::{add_ons, door_answers};
 use crate::catalog::hall::HallMap;
+use crate::orders::shown_number::read_numbered_order;
 use crate::sales::PerformanceDetails;
 use crate::tickets::codes::TicketClaims;
 use crate::{NodeServices, Problem};
@@ -81,6 +82,8 @@ pub struct GroupRun {
 #[derive(Serialize)]
 pub(super) struct DoorOrder {
     pub(crate) order: Order,
+    /// The order whose booking number the tickets show.
+    pub(super) numbered: OrderId,
     pub(crate) attendees: Attendees,
     note: DoorNote,
     extras: Vec<OrderLine>,
@@ -89,6 +92,7 @@ pub(super) struct DoorOrder {
 impl DoorOrder {
     pub(crate) fn read(ledger: &Reader<'_>, order: Order) -> Result<Self, FatalError> {
         Ok(Self {
+            numbered: read_numbered_order(ledger, &order)?,
             attendees: ledger.attendees(order.id)?,
             note: ledger.door_note(&order)?,
             extras: ledger.sold_extras(&order)?,
@@ -133,7 +137,7 @@ impl DoorTicket {
         let order = known.as_ref().map(|known| &known.order);
         Ok(Some(Self {
             id,
-            number: order.map_or_else(|| id.order().into(), shown_number),
+            number: known.as_ref().map_or_else(|| id.order(), |known| known.numbered).into(),
             title: details.event.facts.title.clone(),
             seating: Seating::published_or_draft(node, performance)?,
             replacement: order.map_or(Ok(None), |order| find_replacement(node, order, id))?,

@@ -9,7 +9,7 @@ use marquee_formats::csv_table::header::split_currency;
 use marquee_formats::datetime;
 use marquee_formats::datetime::{ConventionDetector, DayMonthOrder};
 use marquee_formats::forms::amount::{currency_from_word, normalize_currency_code};
-use marquee_formats::numbers::parse_integer;
+use marquee_formats::numbers::parse_integer_cell;
 use marquee_ledger::Currency;
 use marquee_ledger::gift_cards::{CardCode, CardTerms, ImportedCard, MAX_VISITS, PassTerms};
 use marquee_search::fold::fold;
@@ -380,7 +380,7 @@ fn parse_code(row: &Row<'_, Field>) -> Result<CardCode, CellError> {
 fn parse_count(row: &Row<'_, Field>, field: Field) -> Result<Option<u16>, CellError> {
     match row.get(field) {
         "" => Ok(None),
-        text => parse_integer::<u16>(text, field.name())
+        text => parse_integer_cell::<u16>(text, field.name())
             .map(Some)
             .ok_or_else(|| row.error(field, "is not a whole number")),
     }

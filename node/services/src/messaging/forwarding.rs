@@ -78,6 +78,7 @@ impl NotificationTask {
             | OutboxTask::IndexOrder { .. }
             | OutboxTask::Announce { .. }
             | OutboxTask::AnnounceVenueChange { .. }
+            | OutboxTask::NotifyReservations { .. }
             | OutboxTask::ForgetRecipient { .. }
             | OutboxTask::CancelOrders { .. } => return None,
         };
@@ -413,7 +414,7 @@ impl Outbox {
         replica.submit_messages(MessageCommand::forget_recipient(to, Some(order))).await.map(drop)
     }
 
-    async fn finish_tasks(&self, tasks: Vec<u64>) {
+    pub(crate) async fn finish_tasks(&self, tasks: Vec<u64>) {
         if tasks.is_empty() {
             return;
         }

@@ -6,7 +6,8 @@ use marquee_cluster::replica::{Failure, Replica, Snapshot};
 use marquee_ledger::{AccountId, OrderId, PerformanceId};
 use marquee_state::accounts::{EmailAddress, shard_of};
 use marquee_state::messages::preferences::ReminderLeadTime;
-use marquee_state::messages::{MailboxId, Message, OptOuts, Topic};
+use marquee_state::messages::waitlist::waitlist_shard;
+use marquee_state::messages::{MailboxId, Message, OptOuts, Topic, WaitlistMember};
 use serde::{Deserialize, Serialize};
 
 /// Lists the messages sent to an e-mail address about an order.
@@ -122,6 +123,24 @@ impl ReadQuery for RecipientLanguageQuery {
 
     fn read(self, _replica: &Replica, state: &Snapshot) -> Result<Self::Answer, Failure> {
         Ok(state.messages().recipient_language(&self.0)?)
+    }
+}
+
+/// Checks whether an account is on a performance's notification list. The list's shard answers it.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub struct OnWaitlistQuery(pub PerformanceId, pub AccountId);
+
+remote_query!(OnWaitlist(OnWaitlistQuery));
+
+impl ReadQuery for OnWaitlistQuery {
+    type Answer = bool;
+
+    fn shards(&self) -> Vec<u32> {
+        vec![waitlist_shard(self.0)]
+    }
+
+    fn read(self, _replica: &Replica, state: &Snapshot) -> Result<Self::Answer, Failure> {
+        Ok(state.messages().is_on_waitlist(self.0, &WaitlistMember::Account(self.1))?)
     }
 }
 

@@ -14,5 +14,6 @@ pub mod queries;
 pub mod remote_records;
 pub mod search;
 pub mod seller_list;
+pub(crate) mod shown_number;
 pub mod staff_search;
 pub mod view;

@@ -12,12 +12,13 @@ use marquee_ledger::orders::purchase::PurchaseRecord;
 use marquee_ledger::orders::supplement::OrderSupplement;
 use marquee_ledger::packages::PackageSale;
 use marquee_ledger::tickets::attendees::Attendees;
-use marquee_ledger::{Order, OrderId, TicketId};
+use marquee_ledger::{BookingNumber, Order, OrderId, TicketId};
 use marquee_state::partition::Partition;
 
 use super::account_lists::{GROUP_TIMEOUT, OrderPage};
 use crate::door::order_status::DoorStatus;
 use crate::orders::queries::order_records::{OrderRecords, OrderRecordsQuery};
+use crate::orders::shown_number::numbered_order;
 use crate::sales::SalesService;
 
 /// The records of orders whose venues have no replica on this node. Those of other orders are read locally.
@@ -164,6 +165,14 @@ impl RemoteRecords {
         }
         let Some(snapshot) = selling.door_snapshot(order)? else { return Ok(Attendees::default()) };
         Ok(snapshot.ledger()?.attendees(order.id)?)
+    }
+
+    /// Returns the number by which the buyer's page and e-mails name the purchase of `order`.
+    ///
+    /// # Errors
+    /// If storage fails.
+    pub fn booking_number(&self, selling: &SalesService, order: &Order) -> Result<BookingNumber, Failure> {
+        Ok(numbered_order(order, &selling.purchase_orders(order, self)?).into())
     }
 
     /// See [`SalesService::purchase`].

@@ -20,6 +20,7 @@
 //! | Paying a refund | `refunds::gateway_refunds` |
 //! | E-mailing organizers about disputes and refunds | `payments::disputes`, `refunds::alerts` |
 //! | Queueing e-mails to customers | `messaging::forwarding` |
+//! | E-mailing the reservations of a canceled performance | `box_office::reservation_notices` |
 //! | Queueing webhooks to organizers' endpoints | `webhooks::forwarding` |
 //! | Expiring holds | `holds::expiry` |
 //! | Indexing an account's orders, and anonymizing those of deleted accounts | `accounts::account_orders` |
@@ -384,6 +385,7 @@ impl Outbox {
             OutboxTask::IndexOrder { .. }
             | OutboxTask::Announce { .. }
             | OutboxTask::AnnounceVenueChange { .. }
+            | OutboxTask::NotifyReservations { .. }
             | OutboxTask::ForgetRecipient { .. }
             | OutboxTask::CancelOrders { .. }
             | OutboxTask::Notify { .. }
@@ -475,6 +477,9 @@ impl Outbox {
                 Box::pin(self.notify_ticket_holders(number, performance, notices, index)).await;
             }
             OutboxTask::CancelOrders { performance } => Box::pin(self.cancel_orders(performance)).await,
+            OutboxTask::NotifyReservations { performance } => {
+                Box::pin(self.notify_reservations(number, performance)).await;
+            }
             // Queued by the dispatcher.
             OutboxTask::Notify { .. } | OutboxTask::Report { .. } => {}
         }

@@ -5,6 +5,7 @@ mod impact;
 mod lookup;
 pub mod queries;
 pub mod renewal_notices;
+mod renewal_prices;
 mod renewals;
 pub mod seat_moves;
 pub mod subscriber_notices;
@@ -26,6 +27,7 @@ use marquee_state::organizations::{Capability, Denial, Grant, Permission, Resour
 use marquee_state::partition::Partition;
 use moka::sync::Cache;
 use queries::PackagesQuery;
+pub use renewal_prices::RenewalPrices;
 pub(crate) use renewals::advance_renewals;
 pub use renewals::{
     erase_renewal, import_subscribers, invite_subscribers, list_renewals, load_renewal, release_renewal,

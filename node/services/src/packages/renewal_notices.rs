@@ -8,13 +8,16 @@ use std::time::Duration;
 use futures_util::future::join_all;
 use marquee_cluster::replica::{Failure, Replica};
 use marquee_compile_once::compile_once;
-use marquee_ledger::packages::{Package, PackageAction, RENEWALS_PER_STEP, Renewal, RenewalStatus};
+use marquee_ledger::packages::{
+    Package, PackageAction, PackageDefinition, RENEWALS_PER_STEP, Renewal, RenewalStatus,
+};
 use marquee_ledger::{PackageId, RenewalId, RequestKey};
 use marquee_state::accounts::EmailAddress;
 use marquee_state::messages::{self, DirectEmail, DirectSubject};
 use marquee_state::organizations::{Capability, Permission};
 
 use super as packages;
+use super::RenewalPrices;
 use crate::box_office::read_ledger;
 use crate::context::quotas::Quotas;
 use crate::holds::use_cases::random_secret;
@@ -29,8 +32,18 @@ const REMINDER_MS: u64 = 3 * DAY_MS;
 const INVITED: u8 = 1;
 const REMINDED: u8 = 2;
 
-/// The number of renewals of each package when all had their due e-mails, and whether reminders were due then.
-type Notified = BTreeMap<PackageId, (u32, bool)>;
+/// The state of each package when all its renewals had their due e-mails.
+type Notified = BTreeMap<PackageId, NoticeInputs>;
+
+/// The values whose change can make another e-mail due.
+#[derive(PartialEq, Eq)]
+struct NoticeInputs {
+    renewal_count: u32,
+    are_reminders_due: bool,
+    /// A new price of the series or of a performance can let more subscribers renew.
+    definition: PackageDefinition,
+    performance_versions: Vec<u64>,
+}
 
 /// Serves the group's renewals whenever this node is its leader.
 #[compile_once]
@@ -51,7 +64,7 @@ pub async fn run_renewal_worker(selling: SalesService) {
 /// E-mails one subscriber's invitation. Runs on the venue's leader.
 ///
 /// # Errors
-/// If the caller is not authorized, the renewal is not open, or the recipient's daily quota is used up.
+/// If the caller is not authorized, the renewal is not open or cannot be bought, or the recipient's daily quota is used up.
 #[compile_once]
 pub async fn resend_invitation(
     context: &RequestContext,
@@ -61,12 +74,15 @@ pub async fn resend_invitation(
 ) -> Result<(), Problem> {
     let seller = packages::authorize_package(context, Permission::EditOrders, package).await?.package.seller;
     context.require_capability(Capability::Operate, seller)?;
-    let is_open =
-        packages::public_package(context.node(), package).await?.package.accepts_renewals(context.now_ms());
+    let offer = packages::public_package(context.node(), package).await?;
+    let is_open = offer.package.accepts_renewals(context.now_ms());
     let renewal = context.replica().snapshot()?.ledger()?.renewal(package, id).map_err(Failure::from)?;
     let renewal = renewal.ok_or_else(|| Problem::not_found("renewal"))?;
     if renewal.status != RenewalStatus::Open || !is_open {
         return Err(Problem::new(kinds::RENEWAL_CLOSED));
+    }
+    if !RenewalPrices::load(context.selling(), &offer)?.can_be_bought(&renewal) {
+        return Err(Problem::invalid("", "the subscriber has no seat that was kept and has a price"));
     }
     let attempt = key.map_or_else(|| random_secret().0, |key| key.id);
     let queued =
@@ -109,21 +125,37 @@ async fn process_package(
         && package.accepts_renewals(now_ms)
         && replica.context().queues_email()
         && !package.definition.performances.iter().any(|id| selling.is_online_sale_stopped(*id));
-    let progress = (package.renewal_count, !package.accepts_renewals(now_ms + REMINDER_MS));
     if !can_send {
         notified.remove(&package.id);
-    } else if notified.get(&package.id) != Some(&progress) {
+        return Ok(());
+    }
+    let dates = package.definition.performances.iter().filter_map(|id| selling.performance_or_draft(*id));
+    let inputs = NoticeInputs {
+        renewal_count: package.renewal_count,
+        are_reminders_due: !package.accepts_renewals(now_ms + REMINDER_MS),
+        definition: package.definition.clone(),
+        performance_versions: dates.map(|date| date.stamp.version).collect(),
+    };
+    if notified.get(&package.id) != Some(&inputs) {
         // A queued e-mail is given up after a few days, so none is queued while its link would not work.
         let offer = read_ledger(replica, |ledger| ledger.package_offer(package.clone(), now_ms))?;
-        if !offer.dates.is_empty() && packages::published(selling, offer).is_some() {
-            notify_subscribers(replica, package, now_ms).await?;
-            notified.insert(package.id, progress);
+        if !offer.dates.is_empty()
+            && let Some(offer) = packages::published(selling, offer)
+        {
+            let prices = RenewalPrices::load(selling, &offer)?;
+            notify_subscribers(replica, package, &prices, now_ms).await?;
+            notified.insert(package.id, inputs);
         }
     }
     Ok(())
 }
 
-async fn notify_subscribers(replica: &Replica, package: &Package, now_ms: u64) -> Result<(), Problem> {
+async fn notify_subscribers(
+    replica: &Replica,
+    package: &Package,
+    prices: &RenewalPrices,
+    now_ms: u64,
+) -> Result<(), Problem> {
     let due = if package.accepts_renewals(now_ms + REMINDER_MS) { INVITED } else { REMINDED };
     // A late invitation replaces the reminder that would follow within a day.
     let notices = if package.accepts_renewals(now_ms + REMINDER_MS + DAY_MS) { INVITED } else { REMINDED };
@@ -133,7 +165,10 @@ async fn notify_subscribers(replica: &Replica, package: &Package, now_ms: u64) -
         let Some(last) = batch.last() else { return Ok(()) };
         after = Some(last.id);
         batch.retain(|renewal| {
-            renewal.status == RenewalStatus::Open && renewal.notices < due && !renewal.buyer.email.is_empty()
+            renewal.status == RenewalStatus::Open
+                && renewal.notices < due
+                && !renewal.buyer.email.is_empty()
+                && prices.can_be_bought(renewal)
         });
         let mut emails = Vec::new();
         for renewal in &batch {

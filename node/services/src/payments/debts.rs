@@ -8,8 +8,18 @@ use marquee_ledger::orders::order::RefundStatus;
 use marquee_ledger::payments::debts::{DebtAction, DebtSettlement};
 use marquee_ledger::{Command, Order, OrderId, Outcome, PerformanceId, RequestKey, VenueId};
 
+use crate::refunds::shared_extras::refund_for_other_performances;
 use crate::reports::queries::revenue::try_for_each_order;
 use crate::sales::{SalesError, SalesService, unexpected_outcome};
+
+/// The refunds of a canceled performance that its sales totals do not show.
+#[derive(Debug, Clone, Copy)]
+pub struct CancellationRefunds {
+    /// The number of unpaid refunds, whichever payment they draw on.
+    pub unpaid: usize,
+    /// The refunded fees and donations that count for the purchases' other performances, in minor units.
+    pub for_other_performances: i64,
+}
 
 impl SalesService {
     /// Retries, pays or writes off a debt, or records the payment of an invoice. The reason of a retry becomes
@@ -68,16 +78,25 @@ impl SalesService {
         Ok(orders)
     }
 
-    /// Counts the unpaid refunds for a performance's orders, whichever payment they draw on. It reads all the orders, so
-    /// call it on a blocking thread.
+    /// Sums up the refunds for a canceled performance's orders. It reads all the orders, so call it on a blocking thread.
     ///
     /// # Errors
     /// If storage fails.
-    pub fn count_unpaid_refunds(&self, performance: PerformanceId) -> Result<usize, Failure> {
+    pub fn sum_cancellation_refunds(
+        &self,
+        performance: PerformanceId,
+    ) -> Result<CancellationRefunds, Failure> {
         let snapshot = self.0.replica.snapshot()?;
         let ledger = snapshot.ledger()?;
         let mut unpaid = BTreeSet::new();
+        let mut for_other_performances = 0;
         try_for_each_order(&ledger, performance, |order| {
+            if order.has_other_orders()
+                && order.tickets.iter().any(|ticket| ticket.cancelled_with_performance)
+                && let Some(purchase) = ledger.purchase_state(order.id)?
+            {
+                for_other_performances += refund_for_other_performances(order, &purchase.orders);
+            }
             unpaid.extend(ledger.refunds_owed_for(order)?.iter().map(|refund| (refund.payer, refund.id.0)));
             // A refund that failed below feature level 9 is not recorded as owed.
             for (index, refund) in (0..=u16::MAX).zip(&order.refunds) {
@@ -87,7 +106,7 @@ impl SalesService {
             }
             Ok(())
         })?;
-        Ok(unpaid.len())
+        Ok(CancellationRefunds { unpaid: unpaid.len(), for_other_performances })
     }
 
     /// Returns a snapshot, unless the venue is moving: its orders may already have changed in the new group.

@@ -4,6 +4,7 @@ mod alerts;
 pub(crate) mod gateway_refunds;
 pub(crate) mod matching;
 mod rejections;
+pub mod shared_extras;
 pub(crate) mod slots;
 mod submission;
 pub mod use_cases;

@@ -6,6 +6,7 @@ use jiff::Timestamp;
 use marquee_cluster::public_cache::PublicCache;
 use marquee_ledger::catalog::terms::PerformanceStatus;
 use marquee_ledger::{EventId, PerformanceId, VenueId};
+use marquee_search::PricedResult;
 use marquee_search::document::{Accessibility, DocumentKey};
 use marquee_search::query::Money;
 use marquee_state::catalog::CatalogCache;
@@ -16,6 +17,9 @@ use super::documents::accessibility_flags;
 use crate::NodeServices;
 use crate::sales::SalesService;
 
+/// Maximum number of an event's performances among which its lowest price is sought.
+const PERFORMANCES_MAX: usize = 60;
+
 /// The conditions of a search that one and the same performance must meet. It can be used on another thread.
 #[derive(Clone)]
 pub struct PerformanceFilter {
@@ -25,7 +29,7 @@ pub struct PerformanceFilter {
     now_ms: u64,
     pub(super) only_available: bool,
     pub(super) price_max: Option<Money>,
-    /// Whether `price_max` applies to the tickets that are left, instead of all public prices.
+    /// Whether `price_max` and the order by price apply to the tickets that are left, instead of all public prices.
     pub(super) uses_prices_left: bool,
     pub(super) accessibility: Accessibility,
 }
@@ -68,6 +72,19 @@ impl PerformanceFilter {
         performances_at(&catalog, key, start).any(|shown| self.accepts(&catalog, shown))
     }
 
+    /// Returns the "from" price that a page shows for a result.
+    pub(super) fn shown_price(&self, result: PricedResult) -> Option<u64> {
+        let catalog = self.copy.read();
+        let shown = self.find(&catalog, result.key, result.start)?;
+        let own = self.spread.public_availability(shown, self.now_ms).starting_price();
+        let of_run = if result.is_for_performance {
+            None
+        } else {
+            lowest_price_of_run(&self.spread, &catalog, shown, self.now_ms)
+        };
+        own.into_iter().chain(of_run).min().map(i64::unsigned_abs)
+    }
+
     /// Returns whether a performance is on sale and not sold out. Wheelchair spaces alone are no reason to recommend it.
     pub(super) fn can_recommend(&self, id: PerformanceId) -> bool {
         let has_seats =
@@ -93,6 +110,24 @@ impl PerformanceFilter {
             && (!self.only_available
                 || availability().has_tickets() && !self.selling.is_online_sale_stopped(shown.id))
     }
+}
+
+/// Returns the lowest "from" price among a performance and the next ones of its event at its venue.
+#[must_use]
+pub fn lowest_price_of_run(
+    spread: &PublicCache,
+    catalog: &CatalogIndex,
+    first: &Performance,
+    now_ms: u64,
+) -> Option<i64> {
+    catalog
+        .listed_showtimes_at(first.event, first.venue, now_ms)
+        .take(PERFORMANCES_MAX)
+        .filter(|shown| {
+            shown.status == PerformanceStatus::Scheduled && shown.sale.currency == first.sale.currency
+        })
+        .filter_map(|shown| spread.public_availability(shown, now_ms).starting_price())
+        .min()
 }
 
 fn performances_at(

@@ -8,13 +8,14 @@ use jiff::civil::Date;
 use marquee_cluster::geo::{IpPrefix, LocationSource};
 use marquee_compile_once::compile_once;
 use marquee_ledger::OrganizationId;
-use marquee_search::AvailabilityCheck;
 use marquee_search::index::Index;
 use marquee_search::places::{PlaceResolver, Point, resolve_account_postal_code};
 use marquee_search::query::{
-    Audience, ExtractedPlace, Query, Refusal, Results, Scope, SearchError, SearchOutcome, TimeOfDay,
+    Audience, ExtractedPlace, Query, QueryLanguage, Refusal, Results, Scope, SearchError, SearchOutcome,
+    TimeOfDay,
 };
 use marquee_search::suggest::Suggestion;
+use marquee_search::{AvailabilityCheck, PriceLookup};
 use marquee_state::accounts::Account;
 
 use super::availability::PerformanceFilter;
@@ -46,6 +47,7 @@ pub struct Search {
     time_of_day: Option<TimeOfDay>,
     is_location_guessed: bool,
     uses_prices_left: bool,
+    language: Option<QueryLanguage>,
 }
 
 impl Search {
@@ -63,6 +65,7 @@ impl Search {
             time_of_day: None,
             is_location_guessed: false,
             uses_prices_left: false,
+            language: None,
         }
     }
 
@@ -95,10 +98,17 @@ impl Search {
         self
     }
 
-    /// Applies a maximum price to the tickets that are left, as pages do, instead of all public prices.
+    /// Applies a maximum price and the order by price to the tickets that are left, as pages do, instead of all public prices.
     #[must_use]
     pub const fn with_prices_left(mut self, uses_prices_left: bool) -> Self {
         self.uses_prices_left = uses_prices_left;
+        self
+    }
+
+    /// Sets the language of the text, which applies unless its words show another.
+    #[must_use]
+    pub const fn in_language(mut self, language: Option<QueryLanguage>) -> Self {
+        self.language = language;
         self
     }
 
@@ -163,6 +173,7 @@ pub async fn search_with_filter(
         audience: request.audience,
         time_of_day: request.time_of_day,
         is_near_guessed: request.is_location_guessed,
+        language: request.language,
     };
     let mut filter = PerformanceFilter::new(node);
     filter.only_available = request.only_available;
@@ -202,14 +213,22 @@ fn search_performances(
 ) -> Result<SearchOutcome, SearchError> {
     let search = |filter: &PerformanceFilter| {
         let is_wanted = |key, start| filter.has_match_at(key, start);
-        index.search_in(scope, query, filter.has_conditions().then_some(&is_wanted as AvailabilityCheck<'_>))
+        let shown_price = |result| filter.shown_price(result);
+        index.search_with_prices(
+            scope,
+            query,
+            filter.has_conditions().then_some(&is_wanted as AvailabilityCheck<'_>),
+            filter.uses_prices_left.then_some(&shown_price as PriceLookup<'_>),
+        )
     };
     let found = search(filter)?;
     let price_max = found.results.understood.price_max;
-    if price_max.is_none() && !found.conditions.only_available {
+    let accessibility = found.conditions.accessibility;
+    if price_max.is_none() && !found.conditions.only_available && filter.accessibility.has(accessibility) {
         return Ok(found);
     }
     filter.price_max = filter.price_max.or(price_max);
+    filter.accessibility = filter.accessibility.with(accessibility);
     filter.only_available |= found.conditions.only_available;
     search(filter)
 }

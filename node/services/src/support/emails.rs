@@ -10,7 +10,7 @@ use std::time::Duration;
 
 use marquee_cluster::replica::{Failure, Replica};
 use marquee_ledger::{AccountId, ConversationId, OrganizationId};
-use marquee_state::accounts::{Account, EmailAddress};
+use marquee_state::accounts::EmailAddress;
 use marquee_state::machine::CommitListener;
 use marquee_state::messages::{MessageDraft, MessageId, MessageSubject};
 use marquee_state::organizations::{Permission, is_notified_about};
@@ -18,7 +18,7 @@ use marquee_state::support::{Author, Command, Conversation};
 use tokio::sync::Notify;
 
 use super::requester_email;
-use crate::messaging::queueing::queue_messages;
+use crate::messaging::queueing::{account_contact, queue_messages};
 use crate::organizations::recipients;
 
 /// The batch size for pending e-mails.
@@ -92,8 +92,16 @@ async fn queue_emails(replica: &Replica, conversation: Conversation, number: u16
         queue_messages(replica, vec![email_to_requester(&conversation, to, number, at_ms)]).await?;
     }
     for helper in helpers {
-        let Some(helper) = replica.context().account(replica.id(), helper).await? else { continue };
-        queue_messages(replica, vec![email_to_agent(&conversation, helper, number, at_ms)]).await?;
+        let Some((to, language)) = account_contact(replica, helper).await? else { continue };
+        let draft = MessageDraft {
+            id: derive_message_id(&to, b"question", conversation.id, number, at_ms),
+            to,
+            account: Some(helper),
+            language,
+            about: MessageSubject::Question { conversation: conversation.id, line: number },
+            performance: None,
+        };
+        queue_messages(replica, vec![draft]).await?;
     }
     Ok(())
 }
@@ -123,19 +131,6 @@ fn email_to_requester(conversation: &Conversation, to: EmailAddress, line: u16, 
         account: requester.account,
         language: requester.language.clone(),
         about: MessageSubject::Conversation { conversation: *id, line },
-        performance: None,
-    }
-}
-
-/// Builds the e-mail to an agent. Accounts have no language setting, so it uses the requester's.
-fn email_to_agent(conversation: &Conversation, helper: Account, line: u16, at_ms: u64) -> MessageDraft {
-    let Conversation { id, requester, .. } = conversation;
-    MessageDraft {
-        id: derive_message_id(&helper.email, b"question", *id, line, at_ms),
-        to: helper.email,
-        account: Some(helper.id),
-        language: requester.language.clone(),
-        about: MessageSubject::Question { conversation: *id, line },
         performance: None,
     }
 }

@@ -132,7 +132,7 @@ impl SalesService {
     }
 
     /// Returns the entry with this key if its party is waiting, or its offer still holds seats.
-    pub(crate) fn live_party(
+    pub fn live_party(
         &self,
         performance: PerformanceId,
         key: CustomerKey,
@@ -140,6 +140,11 @@ impl SalesService {
         let Some(entry) = read_entry(&self.0.replica, performance, key)? else { return Ok(None) };
         let Some(hold) = entry.offer else { return Ok(Some(entry)) };
         Ok(self.find_hold(hold)?.map(|_hold| entry))
+    }
+
+    /// Returns whether a hold is an offer to a waiting party.
+    pub fn is_waitlist_offer(&self, performance: PerformanceId, hold: HoldId) -> Result<bool, Failure> {
+        Ok(self.0.replica.snapshot()?.ledger()?.is_open_offer(performance, hold)?)
     }
 
     /// Counts the parties on a performance's waitlist that have no offer.
@@ -239,7 +244,7 @@ pub(crate) async fn erase_entries(
     email: &EmailAddress,
     account: AccountId,
 ) -> Result<(), Failure> {
-    for (owner, query) in confirmed_entries(replica, email).await? {
+    for (owner, query) in confirmed_entries(replica, email, None).await? {
         if owner == Some(account) {
             leave(replica, query.performance, query.token).await?;
         }
@@ -252,14 +257,24 @@ pub(crate) async fn find_joined_parties(
     replica: &Replica,
     email: &EmailAddress,
 ) -> Result<Vec<(PerformanceId, PartyEntry)>, Failure> {
+    let entries = find_entries(replica, email, None).await?;
+    Ok(entries.into_iter().map(|(performance, status)| (performance, status.entry)).collect())
+}
+
+/// Returns the entries of an e-mail address with their offers, for one performance or for all.
+pub(super) async fn find_entries(
+    replica: &Replica,
+    email: &EmailAddress,
+    only: Option<PerformanceId>,
+) -> Result<Vec<(PerformanceId, EntryStatus)>, Failure> {
     let mut parties = Vec::new();
-    for (_owner, query) in confirmed_entries(replica, email).await? {
+    for (_owner, query) in confirmed_entries(replica, email, only).await? {
         let performance = query.performance;
         let status = replica
             .context()
             .query_owner(replica.id(), Partition::Venue(performance.partition()), query)
             .await?;
-        parties.extend(status.map(|status| (performance, status.entry)));
+        parties.extend(status.map(|status| (performance, *status)));
     }
     Ok(parties)
 }
@@ -268,8 +283,9 @@ pub(crate) async fn find_joined_parties(
 async fn confirmed_entries(
     replica: &Replica,
     email: &EmailAddress,
+    only: Option<PerformanceId>,
 ) -> Result<Vec<(Option<AccountId>, WaitlistEntryQuery)>, Failure> {
-    let messages = fetch_messages(replica, shard_of(email), MessageId::from_cause(email, &[]), None).await?;
+    let messages = fetch_messages(replica, shard_of(email), MessageId::from_cause(email, &[]), only).await?;
     let mut entries = Vec::new();
     for Message { draft, .. } in messages {
         if let MessageSubject::Waitlist(WaitlistNotice::Joined(token)) = draft.about
@@ -460,7 +476,7 @@ async fn fetch_messages(
     recipient: MessageId,
     performance: Option<PerformanceId>,
 ) -> Result<Vec<Message>, Failure> {
-    // All callers run on this group's leader.
+    // Pages may read a follower's slightly older state. Callers that act on the result run on this group's leader.
     replica.query_shard(shard, WaitlistMessagesQuery { shard, recipient, performance }).await
 }
 

@@ -10,10 +10,13 @@ use marquee_ledger::{PerformanceId, Refusal};
 use marquee_state::accounts::EmailAddress;
 use marquee_state::catalog::seat_map::SeatFlags;
 use marquee_state::messages::WaitlistMember;
+use marquee_state::messages::waitlist::waitlist_shard;
 use serde::Deserialize;
 use utoipa::ToSchema;
 
 use crate::messaging::organizer_messages::require_email_enabled;
+use crate::messaging::queries::OnWaitlistQuery;
+use crate::organizations::payouts::payment_blocks::seller_id;
 use crate::sales::SalesError;
 use crate::waiting_room::queue::room_status;
 use crate::waitlist::offers::ConfirmationToken;
@@ -153,6 +156,38 @@ pub async fn load_party(
 ) -> Result<EntryStatus, Problem> {
     let token = token.ok_or_else(entry_ended)?;
     Ok(*offers::fetch_entry(node.replica(), id, token).await?.ok_or_else(entry_ended)?)
+}
+
+/// Returns the signed-in account's entries, for one performance or for all. They include their tokens, so an account
+/// whose e-mail address is unverified has none. A seller's host returns only that seller's entries.
+///
+/// # Errors
+/// If a group does not respond.
+#[compile_once]
+pub async fn own_entries(
+    context: &RequestContext,
+    only: Option<PerformanceId>,
+) -> Result<Vec<(PerformanceId, EntryStatus)>, Problem> {
+    let Some(id) = context.account_id() else { return Ok(Vec::new()) };
+    let replica = context.replica();
+    let account = replica.context().account(replica.id(), id).await?;
+    let Some(account) = account.filter(|account| account.address.is_proved) else { return Ok(Vec::new()) };
+    let mut entries = offers::find_entries(replica, &account.email, only).await?;
+    if let Some(host) = &context.seller_host {
+        let catalog = replica.catalog_cache().read();
+        entries.retain(|(performance, _status)| seller_id(&catalog, *performance) == Some(host.organization));
+    }
+    Ok(entries)
+}
+
+/// Returns whether the signed-in account is on a performance's notification list.
+///
+/// # Errors
+/// If the list's group does not respond.
+#[compile_once]
+pub async fn awaits_notification(context: &RequestContext, id: PerformanceId) -> Result<bool, Problem> {
+    let Some(account) = context.account_id() else { return Ok(false) };
+    Ok(context.replica().query_shard(waitlist_shard(id), OnWaitlistQuery(id, account)).await?)
 }
 
 /// Deletes the entry to which `token` gives access, if it exists, and declines its offer.

@@ -52,6 +52,9 @@ pub enum DirectSubject {
     /// The link with which a guest downloads or erases their data. It expires at this time, in Unix milliseconds.
     #[stored(since = 23)]
     PersonalDataLink(u64),
+    /// A notice to the recipient of a payment link that this performance was canceled.
+    #[stored(since = 23)]
+    ReservationCanceled(PerformanceId),
 }
 
 /// The start or end of a problem with a venue's box office node.
@@ -125,6 +128,7 @@ impl DirectSubject {
         match self {
             Self::PaymentLink(reservation) => Some(reservation.partition()),
             Self::CustomerEmailConfirmation(customer) => Some(customer.partition()),
+            Self::ReservationCanceled(performance) => Some(performance.partition()),
             Self::SubscriberNotice(order, ..) => Some(order.partition()),
             Self::RenewalInvitation(package, _) | Self::RenewalReminder(package, _) => {
                 Some(package.partition())

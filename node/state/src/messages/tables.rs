@@ -475,7 +475,8 @@ impl<'t> Snapshot<'t> {
     }
 
     /// Guesses a recipient's language: returns that of the newest among up to 50 messages to the e-mail
-    /// address, or `None` if there are no messages.
+    /// address, or `None` if there are no messages. A direct e-mail may be in its sender's language, so it counts only if
+    /// there is no other message.
     ///
     /// # Errors
     /// Fails on a storage error.
@@ -485,14 +486,17 @@ impl<'t> Snapshot<'t> {
         };
         let shard = shard_of(to);
         let ids = MessageId::range_for_recipient(to);
-        let mut last: Option<Message> = None;
+        let mut best: Option<((bool, u64), String)> = None;
         for row in messages.range((shard, *ids.start())..=(shard, *ids.end()))?.take(LANGUAGE_SCAN_MAX) {
-            let StoredMessage::Listed(message) = StoredMessage::decode(row?.1.value())? else { continue };
-            if last.as_ref().is_none_or(|last| last.written_ms < message.written_ms) {
-                last = Some(message);
+            let (rank, language) = match StoredMessage::decode(row?.1.value())? {
+                StoredMessage::Listed(message) => ((true, message.written_ms), message.draft.language),
+                StoredMessage::Direct(message) => ((false, message.written_ms), message.draft.language),
+            };
+            if best.as_ref().is_none_or(|(best_rank, _language)| *best_rank < rank) {
+                best = Some((rank, language));
             }
         }
-        Ok(last.map(|last| last.draft.language))
+        Ok(best.map(|(_rank, language)| language))
     }
 
     /// Returns the shard and the lowest possible message id of every e-mail address that has a message or an indexed
@@ -701,6 +705,18 @@ impl<'t> Snapshot<'t> {
         who: &waitlist::WaitlistMember,
     ) -> Result<Vec<(PerformanceId, WaitlistEntry)>, FatalError> {
         waitlist::entries_of(self.state, &self.names.wishes, who)
+    }
+
+    /// Returns whether a person is on a performance's waitlist.
+    ///
+    /// # Errors
+    /// Fails on a storage error.
+    pub fn is_on_waitlist(
+        &self,
+        performance: PerformanceId,
+        who: &waitlist::WaitlistMember,
+    ) -> Result<bool, FatalError> {
+        waitlist::contains(self.state, &self.names.wishes, performance, who)
     }
 
     /// Returns an upper bound on the length of a performance's waitlist, from its first and last positions.

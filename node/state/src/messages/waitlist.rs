@@ -264,6 +264,17 @@ pub(super) fn entries_of(
     Ok(found)
 }
 
+pub(super) fn contains(
+    state: &ReadTransaction,
+    names: &WaitlistTableNames,
+    performance: PerformanceId,
+    who: &WaitlistMember,
+) -> Result<bool, FatalError> {
+    let Some(positions) = names.wishers.read(state)? else { return Ok(false) };
+    let position = positions.get((waitlist_shard(performance), performance.0, who.hash()))?;
+    Ok(position.is_some())
+}
+
 pub(super) fn length_bound(
     state: &ReadTransaction,
     names: &WaitlistTableNames,

@@ -1,10 +1,13 @@
 //! Donations on documents and in downloads, ticket revenue by event, and the preview of a cancellation.
 
 use marquee_http::credentials::guest_tokens;
+use marquee_ledger::change::OrderNotice;
+use marquee_ledger::orders::order::RefundId;
+use marquee_services::refunds::shared_extras::is_last_cancellation;
 use marquee_state::accounts::Role;
 use serde_json::{Value, json};
 
-use crate::back_office::organizer_browser;
+use crate::back_office::{organizer_browser, poll_page};
 use crate::box_office::{open_till, till_path};
 use crate::checkout::page::{add_performance, assert_shows};
 use crate::fixtures::sales_fixture::{ORGANIZER, SalesFixture};
@@ -100,7 +103,7 @@ async fn a_donation_has_its_note_and_counts_once_after_an_exchange_and_a_refund(
     assert_shows(&review, 200, &amounts);
     assert_eq!(as_seller(&show, "POST", &format!("{last}/cancellation"), json!({})).await.status, 200);
     let email = wait_for_email(&catcher, "ada@example.com", "Tickets canceled: Harbour Lights").await;
-    assert!(email.contains("Your donation (New roof) is refunded too: $300.00"), "{email}");
+    assert!(email.contains("Your donation (New roof) is refunded too: $250.00"), "{email}");
     show.close().await;
 }
 
@@ -177,7 +180,12 @@ async fn a_handover_lists_what_it_deletes_and_the_donor_stays_until_their_erasur
 #[tokio::test]
 async fn a_note_is_kept_by_clients_that_omit_it_and_ends_with_its_donation() {
     let show = Box::pin(SalesFixture::open()).await;
-    let path = format!("/performances/{}", add_benefit(&show, 5).await);
+    let performance = add_benefit(&show, 5).await;
+    let booking = show.book(&hold(&show, &performance, 500).await, "card_ok").await.json();
+    let selling = &show.house.app.selling;
+    let donor =
+        selling.order_with_receipt(booking["id"].as_str().unwrap().parse().unwrap()).unwrap().unwrap().order;
+    let path = format!("/performances/{performance}");
     let prices = json!([{"category": "best", "amount": 4_500}, {"category": "floor", "amount": 1_500}]);
     let hall = show.house.app.selling.performance(show.performance).unwrap().hall;
     for (changes, status, note) in [
@@ -195,18 +203,20 @@ async fn a_note_is_kept_by_clients_that_omit_it_and_ends_with_its_donation() {
         assert_eq!(as_seller(&show, "PUT", &path, body).await.status, status, "{changes}");
         let stored = as_seller(&show, "GET", &path, Value::Null).await.json();
         assert_eq!(stored["donation_note"].as_str(), note, "{changes}");
+        assert_eq!(selling.donation_note(&donor), NOTE, "the earlier donation after {changes}");
     }
     show.close().await;
 }
 
 #[tokio::test]
 async fn a_baskets_fee_and_donation_are_previewed_and_refunded_with_its_last_performance() {
-    let show = Box::pin(SalesFixture::open()).await;
+    let (show, catcher) = Box::pin(start_with_mail()).await;
     let performances = [add_benefit(&show, 5).await, add_benefit(&show, 6).await];
     let holds = [hold(&show, &performances[0], 10_000).await, hold(&show, &performances[1], 0).await];
     let holds = holds.map(|hold| json!({"hold_id": hold["id"], "hold_token": hold["token"]}));
     let purchase = json!({"holds": holds, "email": "ada@example.com", "payment": {"method": "card_ok"}});
-    assert_eq!(show.post("/v1/purchases", &[("prefer", "wait=30")], &purchase).await.status, 201);
+    let placed = show.post("/v1/purchases", &[("prefer", "wait=30")], &purchase).await;
+    assert_eq!(placed.status, 201);
 
     let mut browser = organizer_browser(&show.house);
     let bulk = format!("/organizer/events/{}/bulk-edit", show.event);
@@ -215,9 +225,10 @@ async fn a_baskets_fee_and_donation_are_previewed_and_refunded_with_its_last_per
     assert_shows(&both, 200, &["$45.00", "$149.00", "$194.00"]);
 
     let selling = &show.house.app.selling;
-    for (id, previewed, refunded) in
-        [(&performances[0], "$45.00", 4_500), (&performances[1], "$149.00", 19_400)]
-    {
+    for (id, previewed, refunded, net, tickets) in [
+        (&performances[0], "$45.00", 4_500, "$149.00", "1 ticket"),
+        (&performances[1], "$149.00", 19_400, "$0.00", "0 tickets"),
+    ] {
         let path = format!("/performances/{id}/cancellation");
         assert_shows(&browser.get(&format!("/organizer{path}")).await, 200, &[previewed]);
         assert_eq!(as_seller(&show, "POST", &path, json!({"reason": "Storm"})).await.status, 200);
@@ -230,7 +241,38 @@ async fn a_baskets_fee_and_donation_are_previewed_and_refunded_with_its_last_per
         assert!(revenue.money.values().all(|sums| sums.net == 0), "{revenue:?}");
         let balances = as_seller(&show, "GET", "/accounting/balances", Value::Null).await;
         assert!(!body_text(&balances).contains(id.as_str()), "{balances:?}");
+        let week = format!("data-testid=\"sales-week\">{net}</dd>");
+        let dashboard = poll_page(&mut browser, "/organizer", |page| body_text(page).contains(&week)).await;
+        assert_shows(&dashboard, 200, &[&format!("{week}<dd class=\"soft\">{tickets}<")]);
     }
+    let live = format!("/organizer/performances/{}", performances[1]);
+    let page =
+        poll_page(&mut browser, &live, |page| body_text(page).contains("data-testid=\"refunded\">$45.00<"))
+            .await;
+    assert_shows(&page, 200, &["data-testid=\"refunded-elsewhere\">$104.00<", "Valid tickets"]);
+
+    let emails = || {
+        let sent =
+            catcher.messages().into_iter().filter(|email| email.subject.starts_with("Performance canceled"));
+        sent.map(|email| email.text).collect::<Vec<_>>()
+    };
+    wait_until(async || emails().len() == 2).await;
+    let announcing: Vec<String> =
+        emails().into_iter().filter(|text| text.contains("Your donation")).collect();
+    assert_eq!(announcing.len(), 1, "{announcing:?}");
+    assert!(announcing[0].contains("$149.00") && announcing[0].contains("too: $100.00"), "{announcing:?}");
+
+    // The same e-mail announces the donation's refund if both are composed only now.
+    let first = selling
+        .order_with_receipt(placed.json()["id"].as_str().unwrap().parse().unwrap())
+        .unwrap()
+        .unwrap()
+        .order;
+    let orders = selling.checkout_orders(&first).unwrap();
+    let notices = orders.iter().zip([Some(RefundId(0)), None]);
+    let announces = notices
+        .map(|(order, refund)| is_last_cancellation(order, OrderNotice::Cancelled { refund }, &orders));
+    assert_eq!(announces.collect::<Vec<_>>(), [false, true]);
     show.close().await;
 }
 

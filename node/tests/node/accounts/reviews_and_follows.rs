@@ -8,6 +8,7 @@ use serde_json::{Value, json};
 
 use crate::accounts::email_verification::sign_in_browser;
 use crate::checkout::page::assert_shows;
+use crate::decisions::stale_forms::save_from_tabs;
 use crate::fixtures::sales_fixture::{ORGANIZER, PASSWORD, STRANGER, SalesFixture};
 use crate::fixtures::test_node::TestResponse;
 use crate::web::pages::{Browser, assert_page, body_text};
@@ -183,6 +184,7 @@ async fn review_form_keeps_its_input() {
     assert_eq!(listed["items"].as_array().unwrap().len(), 1);
     let nobody = Browser::new(&show.house).get(&event).await;
     assert!(!body_text(&nobody).contains("review-form") && body_text(&nobody).contains("Grander"));
+    Box::pin(save_from_tabs(&mut ann, &format!("{event} | stars=3 | stars=2 | text=Fine"))).await.unwrap();
     show.close().await;
 }
 

@@ -52,13 +52,14 @@ async fn each_purchase_is_on_one_page_of_every_search() {
     let selling = &show.house.app.selling;
     let selection = selling.seller_selection(None);
     let both = [id_of(&newer[0]), id_of(&older[0])];
+    let own_number = marquee_ledger::BookingNumber::from(id_of(&older[2])).to_string();
     for (words, status, expected) in [
         ("", None, &both[..]),
         ("ada", None, &both[..]),
         ("ada@example.com", None, &both[..]),
         ("", Some(OrderStatus::Booked), &[both[1], both[0]][..]),
         ("ada", Some(OrderStatus::Cancelled), &both[1..]),
-        (expect_str(&older[2]["number"]), None, &both[1..]),
+        (own_number.as_str(), None, &both[1..]),
     ] {
         let mut filter = OrderFilter::matching(words);
         filter.status = status;
@@ -96,6 +97,12 @@ async fn each_purchase_is_on_one_page_of_every_search() {
     let items = purchase["items"].as_array().unwrap();
     let states: Vec<&str> = items.iter().map(|item| expect_str(&item["state_text"])).collect();
     assert_eq!(states, ["Booked", "Canceled", "Exchanged"]);
+    // The replacement's tickets show the purchase's number, by which the door of their performance finds them.
+    assert_eq!(older[2]["number"], older[0]["number"]);
+    let [number, date] = ["number", "performance_id"].map(|field| expect_str(&older[2][field]));
+    let at_door = clerk.get(&format!("offices/{office}/bookings?q={number}&performance_id={date}")).await;
+    let found: Vec<OrderId> = at_door["items"].as_array().unwrap().iter().map(id_of).collect();
+    assert!(found.contains(&id_of(&older[2])) && found.last() == Some(&id_of(&older[0])), "{at_door}");
     let misheard = clerk.get(&format!("offices/{office}/bookings?q=adda&all_performances=true")).await;
     let similar: Vec<&Value> =
         misheard["similar"].as_array().unwrap().iter().map(|found| &found["id"]).collect();

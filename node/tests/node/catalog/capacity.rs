@@ -96,7 +96,7 @@ async fn a_bulk_change_covers_all_upcoming_performances_or_none() {
     let fault = element_text(&refused, "fault");
     let when =
         fault.strip_prefix("Enter at least 5, the number of tickets that are sold or held for ").unwrap();
-    assert!(when.contains("Dec 5, 2099") && when.contains("1:20"), "{when}");
+    assert!(when.contains("Dec 5, 2099") && when.contains("1:20 PM") && !when.contains("UTC"), "{when}");
     assert!(dates.iter().all(|id| capacity(&show, *id) == 100));
 
     let changed = submit(&mut browser, &form, &path, &[("area", &area), ("capacity", "60")]).await;
@@ -124,6 +124,7 @@ async fn an_edit_that_stops_a_package_names_it_first_and_the_list_says_why() {
     let hall = show.house.app.selling.performance(second).unwrap().hall;
     let mut map = show.get(&format!("/v1/halls/{hall}/seat-map"), &[]).await.json();
     map["sections"][0]["areas"][0]["capacity"] = json!(120);
+    map["price_categories"][0]["name"] = json!("Premium");
     let bearer = show.bearer(ORGANIZER, &[Role::Organizer]);
     let headers = [("authorization", bearer.as_str()), ("if-match", "*")];
     assert_eq!(show.send("PUT", &format!("/v1/halls/{hall}/seat-map"), &headers, &map).await.status, 200);
@@ -153,5 +154,37 @@ async fn an_edit_that_stops_a_package_names_it_first_and_the_list_says_why() {
         body_text(&list).contains("use different seat map versions")
             && !body_text(&list).contains(">On sale<")
     );
+
+    // The event's other hall has the same key under its first name.
+    let event = format!("/organizer/events/{}", show.event);
+    let prices = browser.get(&format!("{event}/terms")).await;
+    assert!(["Premium / BEST", "BEST / Premium"].iter().any(|row| body_text(&prices).contains(row)));
+
+    let editor = format!("/organizer/halls/{hall}");
+    let bulk = format!("{event}/bulk-edit");
+    for listing in [&editor, &event] {
+        let page = browser.get(listing).await;
+        assert_eq!(
+            element_text(&page, "outdated-summary"),
+            "1 upcoming performance still sells an older seat map."
+        );
+    }
+    let change = browser.get(&format!("{bulk}?change=seat-map&upcoming=yes&outdated_in={hall}")).await;
+    let preview = submit(&mut browser, &change, &bulk, &[]).await;
+    assert!(body_text(&preview).contains("Capacity: 110 → 130"), "{}", body_text(&preview));
+    let changed = submit(&mut browser, &preview, &bulk, &[("confirm", "yes")]).await;
+    assert_eq!(element_text(&changed, "bulk-summary"), "1 performance was changed");
+    assert_eq!(capacity(&show, show.performance), 120);
+    assert!(!body_text(&browser.get(&editor).await).contains("outdated-summary"));
+    assert!(body_text(&browser.get("/organizer/packages").await).contains(">On sale<"));
+
+    // A deletion that an order prevents is rejected without a warning about the package.
+    show.book(&show.hold(&[0]).await, "card_ok").await;
+    for sold in [event, format!("/organizer/performances/{}", show.performance)] {
+        let edit = browser.get(&format!("{sold}/edit")).await;
+        let refused = browser.submit(&edit, &format!("{sold}/deletion"), &[]).await;
+        assert_eq!(refused.status, 409, "{}", body_text(&refused));
+        assert!(!body_text(&refused).contains("confirmed_packages"), "{sold}");
+    }
     show.close().await;
 }

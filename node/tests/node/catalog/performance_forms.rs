@@ -210,6 +210,13 @@ async fn series_is_previewed_and_created_once() {
     assert_eq!(element_text(&seen, "preview-count"), "16 performances will be created");
 
     let good = override_fields(&base, &[("except", "2099-03-08")]);
+    let mut closed = good.clone();
+    closed.push(("except_ranges", "3/9/2099 to 3/20/2099"));
+    let seen = browser.submit(&form, &path, &closed).await;
+    assert_eq!(element_text(&seen, "preview-count"), "10 performances will be created");
+    let mistyped = override_fields(&base, &[("times", "19:30"), ("except", "2098-03-08")]);
+    assert_eq!(invalid_fields(&browser.submit(&form, &path, &mistyped).await), ["except"]);
+
     let seen = browser.submit(&form, &path, &good).await;
     assert_page(&seen, 200, "Repeat");
     assert_eq!(element_text(&seen, "preview-count"), "16 performances will be created");

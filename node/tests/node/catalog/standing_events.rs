@@ -118,6 +118,7 @@ async fn capacity_changes_for_one_night_and_covers_its_held_tickets() {
     let form = browser.get(&path).await;
     let kept = submit(&mut browser, &form, &path, &[("capacity", "300")]).await;
     assert!(element_text(&kept, "capacity-notice").ends_with("Existing performances keep theirs."));
+    let form = browser.get(&path).await;
     let too_low = submit(&mut browser, &form, &path, &[("capacity", "3"), ("apply", "true")]).await;
     assert_eq!(invalid_fields(&too_low), ["capacity"]);
     let form = browser.get(&path).await;

@@ -191,12 +191,17 @@ async fn a_guest_types_a_code_and_an_answer_once_and_retries_a_declined_card() {
         ("method", "card_declined"),
         ("email", "ada@example.com"),
         ("name", "Ada"),
+        ("billing_address", "1 Quay Street"),
+        ("marketing_consent", "yes"),
     ];
     let declined = Box::pin(browser.submit(&page, &checkout, &fields)).await;
     assert_shows(&browser.follow(&declined).await, 200, &["data-status=\"declined\"", &checkout]);
     let basket = browser.get("/basket").await;
     let page = browser.follow(&basket).await;
     assert_eq!(count(&page, "basket-line"), 3);
+    assert_eq!(["email", "name"].map(|name| field_value(&page, name)), ["ada@example.com", "Ada"]);
+    let consent = "name=\"marketing_consent\" value=\"yes\" checked";
+    assert_shows(&page, 200, &["value=\"Vegan\"", ">1 Quay Street</textarea>", consent]);
     let paid = submit(&mut browser, &page, &checkout, &fields[..2]).await;
     let booking = browser.follow(&paid).await;
     assert_shows(&booking, 200, &["data-status=\"booked\"", "$124.00"]);

@@ -47,6 +47,7 @@ async fn pasted_guests_are_previewed_added_once_and_removed() {
 
     let page = browser.get(&at).await;
     assert_eq!(element_text(&page, "guests-arrived"), "Arrived: 1 of 6");
+    assert!(body_text(&page).contains("Removing a guest cancels their unused tickets"));
     let booking = organizer.get(&api).await["items"][1]["booking_id"].take();
     let removal = [("booking", expect_str(&booking))];
     expect_redirect(&browser.submit(&page, &format!("{here}/guest-removal"), &removal).await);
@@ -82,8 +83,20 @@ async fn only_guests_with_an_email_address_get_mail_and_it_claims_no_discount() 
     assert!(!tickets.contains("Discount") && !tickets.contains("$45"), "{tickets}");
     postpone_performance(&show).await;
     wait_for_email(&catcher, "ana@example.com", "New time: Harbour Lights").await;
+    let mut browser = organizer_browser(&show.house);
+    let preview = browser.get(&format!("/organizer/{performance}/cancellation")).await;
+    assert!(body_text(&preview).contains("One order has no e-mail address"), "{}", body_text(&preview));
+    assert_eq!(element_text(&preview, "unreachable-guest"), "Ben");
+    let bulk_path = format!("/organizer/events/{}/bulk-edit", show.event);
+    let id = show.performance.to_string();
+    let fields = [("change", "cancel"), ("p", id.as_str()), ("reason", "Storm")];
+    let bulk = Box::pin(browser.submit_once(&preview, &bulk_path, &fields)).await;
+    assert!(body_text(&bulk).contains("contact them yourself.</p><p>Ben</p>"), "{}", body_text(&bulk));
     organizer.post(&format!("{performance}/cancellation"), json!({"reason": "Storm"})).await;
     wait_for_email(&catcher, "ana@example.com", "Performance canceled: Harbour Lights").await;
     assert_eq!(catcher.messages().len(), 3);
+    let list = browser.get(&format!("/organizer/{performance}/guests")).await;
+    assert_eq!(body_text(&list).matches("data-testid=\"guest\"").count(), 2, "{}", body_text(&list));
+    assert!(element_text(&list, "guests-canceled").contains("were not notified"));
     show.close().await;
 }

@@ -2,6 +2,7 @@
 
 use marquee_replication::GroupId;
 
+use crate::accounts::email_verification::sign_in_browser;
 use crate::checkout::redirect_reads::{CookieJar, browse};
 use crate::fixtures::sales_fixture::SalesFixture;
 use crate::fixtures::three_nodes::ThreeNodeCluster;
@@ -34,6 +35,35 @@ async fn every_node_replays_the_checkout_form_after_a_failover() {
         assert_eq!(stranger.status, 410);
     }
     cluster.close().await;
+}
+
+#[tokio::test]
+async fn a_declined_attempt_is_not_listed_and_points_to_the_later_order() {
+    let show = SalesFixture::open().await;
+    show.sign_up("ada@example.org", "Ada").await;
+    let mut browser = Box::pin(sign_in_browser(&show, "ada@example.org")).await;
+    let path = format!("/performances/{}", show.performance);
+    let seats = browser.get(&path).await;
+    let held = browser.submit(&seats, &format!("{path}/hold"), &[("quantity", "1")]).await;
+    let mut orders = Vec::new();
+    for method in ["card_declined", "card_ok"] {
+        let page = browser.follow(&held).await;
+        let ordered = browser.submit_once(&page, held.header("location"), &[("method", method)]).await;
+        orders.push(ordered.header("location").trim_start_matches("/bookings/").to_owned());
+    }
+    let [declined, paid] = orders.as_slice() else { panic!("{orders:?}") };
+
+    // An account's orders are indexed in the background.
+    let indexed = async { while !body_text(&browser.get("/bookings").await).contains(paid.as_str()) {} };
+    tokio::time::timeout(std::time::Duration::from_secs(30), indexed).await.unwrap();
+    for list in ["/bookings", "/conversations/new"] {
+        let page = browser.get(list).await;
+        let text = body_text(&page);
+        assert!(text.contains(paid.as_str()) && !text.contains(declined.as_str()), "{list}: {text}");
+    }
+    let page = browser.get(&format!("/bookings/{declined}")).await;
+    assert!(body_text(&page).contains("were ordered again afterward"), "{}", body_text(&page));
+    show.close().await;
 }
 
 #[tokio::test]

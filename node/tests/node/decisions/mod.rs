@@ -9,6 +9,7 @@ mod request;
 pub(crate) mod route_table;
 mod rows;
 mod scenario;
+pub(crate) mod stale_forms;
 
 const KEYWORDS: &str = "resource group paths route measure unmeasured intermittent";
 

@@ -25,6 +25,9 @@ pub(crate) struct RouteRow {
     pub(super) pairs: Vec<Section>,
     is_late: bool,
     pub(super) is_unpaired: bool,
+    pub(super) is_action: bool,
+    /// The text of each `edit` line.
+    pub(super) edits: Vec<String>,
 }
 
 /// Whether a repeated submission of a form must get the first outcome.
@@ -52,6 +55,8 @@ impl RouteRow {
             pairs: Vec::new(),
             is_late: false,
             is_unpaired: false,
+            is_action: false,
+            edits: Vec::new(),
         };
         for line in &section.lines {
             row.add_line(line);
@@ -68,6 +73,8 @@ impl RouteRow {
             "unavailable" if has_reason => self.is_unavailable = true,
             "replay" if ["tested", "untested"].contains(&text) => self.replay = Some(Replay::Required),
             "replay" if text.starts_with("never ") => self.replay = Some(Replay::Never),
+            "action" if text.is_empty() => self.is_action = true,
+            "edit" => self.edits.push(text.to_owned()),
             "pair" => self.pairs.push(Section { title: text.to_owned(), lines: Vec::new() }),
             "late" if has_reason => self.is_late = true,
             "unpaired" if has_reason => self.is_unpaired = true,

@@ -23,6 +23,7 @@ async fn a_guest_pays_the_difference_through_the_link_that_an_organizer_creates(
     let performance = show.other_performance.to_string();
     let form = staff.get(&path).await;
     assert_page(&form, 200, "Exchange tickets");
+    assert!(!body_text(&form).contains("required checked"), "a date is preselected");
     assert_eq!(staff.submit(&form, &path, &[("performance", &performance)]).await.status, 422);
     let choices = [("ticket", "0"), ("performance", performance.as_str()), ("map", "yes")];
     let chosen = staff.submit(&form, &path, &choices).await;
@@ -64,6 +65,24 @@ async fn a_guest_pays_the_difference_through_the_link_that_an_organizer_creates(
     assert!(body_text(&replaced).contains("data-state=\"exchanged\""));
     assert!(body_text(&replaced).contains("These tickets replace your tickets for"));
     assert!(body_text(&replaced).contains("Paid with exchanged tickets: "));
+    assert!(body_text(&replaced).contains("data-testid=\"money-change\">$25.00<"));
+    assert!(!body_text(&replaced).contains("Other adjustments"));
+    // The exchange's own link does not open the first order, but its payment box accounts for it.
+    let selling = &show.house.app.selling;
+    let first = selling.order_with_receipt(id.parse().unwrap()).unwrap().unwrap().order;
+    let new = selling
+        .purchase(&first)
+        .unwrap()
+        .unwrap()
+        .orders
+        .into_iter()
+        .find(|order| order.id != first.id)
+        .unwrap();
+    let mut linked = Browser::new(&show.house);
+    let opened = linked.get(&format!("/bookings/{}?key={}", new.id, encode(new.secret))).await;
+    let page = linked.follow(&opened).await;
+    assert_page(&page, 200, "Your tickets");
+    assert!(body_text(&page).contains("Original order") && !body_text(&page).contains("Other adjustments"));
     let order = staff.get(&format!("/organizer/orders/{id}")).await;
     assert!(body_text(&order).contains("data-status=\"exchanged\""));
     assert!(!body_text(&order).contains("data-status=\"cancelled\""));

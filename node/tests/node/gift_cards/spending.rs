@@ -199,7 +199,7 @@ async fn only_the_buyer_gets_the_code_of_credit() {
     let body = json!({"tickets": [booking["tickets"][0]["id"]], "as_credit": true});
     let canceled = manage(&show, &format!("/v1/bookings/{id}/cancellation"), &body).await;
     assert_eq!(canceled.status, 200, "{canceled:?}");
-    let email = wait_for_email(&catcher, "ada@example.com", "Booking updated: Harbour Lights").await;
+    let email = wait_for_email(&catcher, "ada@example.com", "Booking partly canceled: Harbour Lights").await;
     assert!(email.contains("$20.00 goes back to gift card"), "{email}");
     let code = &email.split_once("Use the code ").unwrap().1[..19];
     assert_eq!(look_up(&show, code).await.json()["balance"], 2_500);

@@ -22,7 +22,7 @@ use marquee_state::catalog::{Action, ActionRequest, Actor, CreatedEntity};
 use marquee_state::messages::{MessageAudience, ScheduledMessageSpec, WaitlistMember};
 use serde_json::json;
 
-use crate::accounts::email_verification::confirm_email;
+use crate::accounts::email_verification::{confirm_email, sign_in_browser};
 use crate::back_office::{expect_redirect, organizer_browser, signed_in_browser};
 use crate::fixtures::sales_fixture::{self, ORGANIZER, STRANGER};
 use crate::messaging::notifications::{ReplicaFixture, create_in_catalog, parse_time_ms};
@@ -429,6 +429,8 @@ async fn waitlist_sends_email_until_the_user_leaves_or_unsubscribes() {
         show.post(&show.performance_path("returns"), &[("authorization", &ann)], &json!({})).await.status,
         202
     );
+    let mut signed_in = Box::pin(sign_in_browser(&show, "ann@example.com")).await;
+    assert!(body_text(&signed_in.get(&page).await).contains("data-testid=\"returns-asked\""));
     let mut organizer = organizer_browser(&show.house);
     let list_path = format!("/organizer{page}/waitlist");
     let orders = Box::pin(organizer.get(&format!("/organizer{page}/orders"))).await;

@@ -98,8 +98,14 @@ async fn buyer_is_emailed_the_tickets_and_every_change() {
     let cancel = format!("/v1/bookings/{}/cancellation", booked["id"].as_str().unwrap());
     let first = json!({"tickets": [booked["tickets"][0]["id"]], "reason": "A lamp stands there"});
     assert_eq!(show.post(&cancel, &asks, &first).await.status, 200);
-    let notified = wait_for_email(&catcher, "ada@example.com", "Booking updated: Harbour Lights").await;
+    let notified =
+        wait_for_email(&catcher, "ada@example.com", "Booking partly canceled: Harbour Lights").await;
     assert!(notified.contains("refunding $45.00"), "{notified}");
+    for (label, ticket) in [("Canceled: ", 0), ("Still valid: ", 1)] {
+        let line = notified.lines().find(|line| line.starts_with(label)).unwrap_or_default();
+        let seat = format!("seat {}", booked["tickets"][ticket]["number"].as_str().unwrap());
+        assert!(line.contains(&seat), "{notified}");
+    }
     let off = show.post(&format!("{performance}/cancellation"), &asks, &json!({"reason": "Storm"})).await;
     assert_eq!(off.status, 200, "{off:?}");
     let notified = wait_for_email(&catcher, "ada@example.com", "Performance canceled: Harbour Lights").await;

@@ -287,6 +287,16 @@ async fn own_origin_of_an_office_has_no_authority_at_the_shop() {
         assert!(!response.headers.contains_key("access-control-allow-origin"));
     }
 
+    // The language menu repeats a form only at the checkout that shows it.
+    let hold = "hld_01kc0000000000000000000000";
+    let own = format!("http://localhost/checkout/{hold}");
+    let other = format!("http://localhost/checkout/hld_01kd0000000000000000000000?/checkout/{hold}");
+    for (referer, status) in [(own.as_str(), 307), (other.as_str(), 303)] {
+        let headers = [cookie, ("origin", "http://localhost"), ("referer", referer)];
+        let response = browse(&cluster, &format!("/language?checkout={hold}"), &headers, &form).await;
+        assert_eq!(response.status, status, "{response:?}");
+    }
+
     // A box office reports its own URL. This one ends with the shop's host, but leads elsewhere.
     let url = "https:thief.example/?://localhost";
     url.clone_into(&mut facts.http);

@@ -141,7 +141,8 @@ async fn booking_search_respects_permissions() {
 async fn assigned_agent_is_notified_of_follow_up_messages() {
     let (show, catcher) = start_with_mail().await;
     let question = json!({"subject": "A lamp", "message": "Is it yours?", "email": "ada@example.com"});
-    let asked = show.post("/v1/support", &[], &question).await.json();
+    // The agent's e-mail must not follow the requester's language.
+    let asked = show.post("/v1/support", &[("accept-language", "pt-BR")], &question).await.json();
     let [id, token] = ["id", "token"].map(|name| asked[name].as_str().unwrap());
     let mut ben = support_agent_browser(&show).await;
     let waiting = ben.get("/v1/support/waiting").await.json();

@@ -85,6 +85,8 @@ async fn customers_of_a_cancelled_performance_stay_reachable() {
     let by = [("authorization", by.as_str())];
     show.book(&show.hold(&[0]).await, "card_ok").await;
     let reservation = reserve(&show, 1).await;
+    let link = format!("/v1/reservations/{}/payment-link", reservation["id"].as_str().unwrap());
+    assert_eq!(show.post(&link, &by, &json!({"email": "eve@example.com"})).await.json()["is_queued"], true);
     let bob = WaitlistMember::Guest("bob@example.com".parse().unwrap());
     join_waitlist(replica, show.performance, bob, "en").await.unwrap().unwrap();
 
@@ -92,6 +94,8 @@ async fn customers_of_a_cancelled_performance_stay_reachable() {
     apply(&show, Action::CancelPerformance { performance: show.performance, version: None, reason }).await;
     let subject = "Performance canceled: Harbour Lights";
     wait_for_email(&catcher, "ada@example.com", subject).await;
+    let notice = wait_for_email(&catcher, "eve@example.com", subject).await;
+    assert!(notice.contains("Storm") && notice.contains("had reserved tickets"), "{notice}");
     notify_due_waitlists(replica, &mut BTreeSet::new()).await.unwrap();
     assert!(wait_for_email(&catcher, "bob@example.com", subject).await.contains("Storm"));
     assert_eq!(replica.snapshot().unwrap().messages().waitlist_entries(show.performance, 0, 9).unwrap(), []);

@@ -1,7 +1,7 @@
 //! The buyer's page for a whole purchase, and the purchase's row in "My bookings".
 
 use marquee_http::credentials::guest_tokens;
-use marquee_ledger::{Order, OrderId};
+use marquee_ledger::{BookingNumber, Order, OrderId};
 use marquee_services::orders::account_lists::OrderFilter;
 use marquee_state::accounts::Role;
 use serde_json::{Value, json};
@@ -129,6 +129,9 @@ async fn a_link_opens_the_items_that_its_token_entitles_to() {
     assert_shows(&page, 200, &["in this booking, except: Faust", "Only for Medea"]);
     let pdf = pdf_text(&ada.get(&format!("/bookings/{}/tickets.pdf", hamlet.id)).await);
     assert!(pdf.contains("Medea") && pdf.contains("Faust"), "{pdf}");
+    let numbers = [moved.purchase_id(), moved.id].map(|id| BookingNumber::from(id).to_string());
+    assert_shows(&page, 200, &[&format!("data-testid=\"booking-number\">{}<", numbers[0])]);
+    assert!(pdf.contains(&numbers[0]) && !pdf.contains(&numbers[1]), "{pdf}");
 
     // The exchange has another path and another token.
     let transfer = format!("/bookings/{}/tickets/1/transfer", moved.id);

@@ -189,6 +189,14 @@ async fn a_storefront_shows_nothing_of_other_sellers() {
     let cursor = first.split_once("cursor=").unwrap().1.split('"').next().unwrap();
     let second = page(&show, &format!("/s/{}?kind=theatre&cursor={cursor}", guest.id)).await;
     assert_eq!([first, second].map(|text| text.matches("/winter-").count()), [24, 7]);
+
+    // A card does not count canceled performances.
+    let (_venue, hall) = seller.add_venue().await;
+    seller.schedule(&tale.to_string(), &hall, 12, 0).await;
+    let last = seller.schedule(&tale.to_string(), &hall, 13, 0).await;
+    seller.ok("POST", &format!("performances/{last}/cancellation"), json!({"reason": "Storm"})).await;
+    let text = page(&show, "/s/riverside?kind=theatre").await;
+    assert!(text.contains("2 performances") && !text.contains("3 performances"), "{text}");
     show.close().await;
 }
 

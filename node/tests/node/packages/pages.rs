@@ -146,6 +146,11 @@ async fn a_series_sells_before_single_tickets_with_one_code_per_seat() {
 
     wait_for_email(&catcher, "ada@example.com", "Your season ticket: Fridays").await;
     assert_eq!(catcher.messages()[0].html.matches("src=\"data:image/png;base64,").count(), 2);
+
+    // The next series has no price for the subscriber's seats.
+    let previous = ("renewal", package.trim_start_matches("/packages/"));
+    let next = [previous, IMPORTING[1], ("price.best.adult", ""), ("price.floor.adult", "24")];
+    assert_shows(&season.save(NEW, &next).await, 422, &["“BEST” had a price last season"]);
     show.close().await;
 }
 
@@ -178,7 +183,9 @@ async fn staff_transfer_one_date_and_refund_the_remaining_ones_with_one_email() 
     let mut agent = signed_in_browser(&show.house, STRANGER, &[Role::Support]);
     let withdrawn =
         post(&mut agent, &path.replace("/organizer", "/support"), &[("withdraw", ticket.as_str())]).await;
-    assert!(!body_text(&agent.follow(&withdrawn).await).contains("transfer-pending"));
+    let page = agent.follow(&withdrawn).await;
+    assert_shows(&page, 200, &["The ticket has a new code"]);
+    assert!(!body_text(&page).contains("transfer-pending"));
 
     let path = format!("{order}/refund");
     assert_shows(&seller.get(&path).await, 200, &["This date", "2 upcoming performances"]);
@@ -328,6 +335,43 @@ async fn subscribers_are_invited_and_reminded_until_they_renew_or_decline() {
     post(&mut seller, &renewals, &[("step", "end")]).await;
     wait_until(async || season.seats().await == "bfffffffff").await;
     assert_eq!(catcher.messages().iter().filter(|email| email.subject.starts_with("Last days")).count(), 1);
+    show.close().await;
+}
+
+#[tokio::test]
+async fn a_renewal_without_a_price_is_a_conflict_and_is_invited_once_it_has_one() {
+    let (show, catcher) = start_with_mail().await;
+    let season = Season::new(&show, json!({})).await;
+    let both = [IMPORTING[0], IMPORTING[1], ("price.floor.adult", "24")];
+    let package = season.create(&both).await;
+    let file = "Name;E-mail;Row;Seat;Area\nAda;ada@example.com;A;1;\nDi;di@example.com;;;Floor\n";
+    assert_eq!(season.import(&package, "", file).await["error_count"], 0);
+    let form = format!("/organizer{package}");
+    assert_shows(&season.save(&form, &[both[0], both[1], both[2], ("price.best.adult", "")]).await, 303, &[]);
+
+    let mut seller = organizer_browser(&show.house);
+    let renewals = format!("{form}/renewals");
+    post(&mut seller, &renewals, &[("step", "invite")]).await;
+    wait_until(async || {
+        body_text(&organizer_browser(&show.house).get(&renewals).await).contains(">Invited<")
+    })
+    .await;
+    let conflicts = seller.get(&format!("{renewals}?status=conflict")).await;
+    assert_shows(
+        &conflicts,
+        200,
+        &["count-conflict\">1<", "has no price in this series", "no invitation is sent"],
+    );
+    assert!(!body_text(&conflicts).contains(">Invited<"));
+    let ada = field_value(&conflicts, "renewal");
+    assert_eq!(
+        post(&mut seller, &renewals, &[("step", "resend"), ("renewal", ada.as_str())]).await.status,
+        422
+    );
+
+    assert_shows(&season.save(&form, &both).await, 303, &[]);
+    let invitation = wait_for_email(&catcher, "ada@example.com", "Renew your seats: Fridays").await;
+    assert!(invitation.contains("row A, seat 1 · Adult, $72.00"), "{invitation}");
     show.close().await;
 }
 

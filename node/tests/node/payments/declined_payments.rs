@@ -166,7 +166,8 @@ async fn a_blocked_buyer_gets_free_tickets_and_stops_nobody_else() {
     }
     let page = pay_on_page(&show).await;
     assert_eq!(page.status, 429);
-    assert!(body_text(&page).contains("you have not been charged"));
+    let notice = body_text(&page).split_once("data-code=\"too-many-declines\"").unwrap().1;
+    assert!(notice.split("</div>").next().unwrap().contains("you have not been charged"));
 
     assert_eq!(buy(&show, &[WIFI, WAIT], 1, "card_ok").await.json()["status"], "booked");
     assert_eq!(buy(&show, &[ELSEWHERE, WAIT], 0, "card_ok").await.json()["status"], "booked");

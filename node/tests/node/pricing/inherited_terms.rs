@@ -337,7 +337,8 @@ async fn first_currency_and_tax_of_a_tour_stay_in_their_country() {
     assert_eq!(theater.buyer_prices().await, [1_100, 1_400, 1_100, 1_400]);
     assert_eq!(theater.performances()[3].sale.currency.code(), "CAD");
 
-    theater.move_second_hall_to("SE").await;
+    // Antarctica has no currency.
+    theater.move_second_hall_to("AQ").await;
     let entered = [("starts_at", "2099-05-05T19:00"), ("price-0-0", "100")];
     let unknown = theater.fill(&theater.url("performances/new", 1), &entered).await;
     assert_eq!(crate::back_office::invalid_fields(&unknown), ["currency"]);
@@ -348,6 +349,11 @@ async fn first_currency_and_tax_of_a_tour_stay_in_their_country() {
     assert!(imported.status.is_success(), "{imported:?}");
     assert_eq!(theater.performances()[4].sale.currency.code(), "GBP");
     assert_eq!(theater.buyer_prices().await[4], 800);
+
+    theater.move_second_hall_to("BR").await;
+    let entered = [("starts_at", "2099-05-07T19:00"), ("price-0-0", "50")];
+    expect_redirect(&theater.fill(&theater.url("performances/new", 1), &entered).await);
+    assert_eq!(theater.performances()[5].sale.currency.code(), "BRL");
     theater.show.close().await;
 }
 

@@ -17,24 +17,29 @@ pub(crate) async fn submit(
 ) -> TestResponse {
     let main = between(body_text(page), "<main", "</main>").unwrap();
     let form = between(main, &format!("action=\"{path}\""), "</form>").unwrap_or_else(|| panic!("{main}"));
+    Box::pin(browser.submit(page, path, &override_fields(&form_fields(form), entered))).await
+}
+
+/// Returns the values of a form's markup, except those that [`Browser::submit`] adds.
+pub(crate) fn form_fields(form: &str) -> Vec<(&str, &str)> {
     let mut fields = Vec::new();
     let mut select = "";
     for element in form.split('<') {
         let (tag, text) = element.split_once('>').unwrap_or_default();
         let name = between(tag, " name=\"", "\"").unwrap_or_default();
-        let value = between(tag, " value=\"", "\"").unwrap_or_default();
+        let value = between(tag, " value=\"", "\"");
+        let is_choice = tag.contains("\"checkbox\"") || tag.contains("\"radio\"");
         match tag.split(' ').next().unwrap() {
-            "input" if !tag.contains("\"checkbox\"") || tag.ends_with(" checked") => {
-                fields.push((name, value))
-            }
+            "input" if !is_choice => fields.push((name, value.unwrap_or_default())),
+            "input" if tag.ends_with(" checked") => fields.push((name, value.unwrap_or("on"))),
             "textarea" => fields.push((name, text)),
             "select" => select = name,
-            "option" if tag.ends_with(" selected") => fields.push((select, value)),
+            "option" if tag.ends_with(" selected") => fields.push((select, value.unwrap_or_default())),
             _other => {}
         }
     }
     fields.retain(|(name, _value)| !["csrf", "request"].contains(name));
-    Box::pin(browser.submit(page, path, &override_fields(&fields, entered))).await
+    fields
 }
 
 pub(crate) fn between<'t>(text: &'t str, start: &str, end: &str) -> Option<&'t str> {

@@ -53,6 +53,9 @@ async fn affected_orders_are_previewed_before_rescheduling_or_cancelling() {
     assert_eq!(expect_redirect(&moved), format!("{here}?done=rescheduled"));
     let after = show.get(&format!("/v1/performances/{}", show.performance), &[]).await.json();
     assert_eq!(after["local_starts_at"], "2099-06-01T20:00:00");
+    let same = ask(&mut browser, "2099-06-01T20%3A00").await;
+    assert_page(&same, 422, "Reschedule");
+    assert!(body_text(&same).contains("already has these times"), "{}", body_text(&same));
     let again = ask(&mut browser, "2099-06-02T20%3A00").await;
     let stale = browser.submit(&again, &at, &confirm).await;
     assert_page(&stale, 412, "Reschedule");

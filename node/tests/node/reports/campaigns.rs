@@ -79,7 +79,7 @@ async fn a_landing_url_reaches_the_report_and_the_exports_as_text() {
 
     let mut organizer = organizer_browser(&show.house);
     let page = organizer.get(&format!("/organizer/analytics?performance={}", show.performance)).await;
-    assert_shows(&page, 200, &["Frühling"]);
+    assert_shows(&page, 200, &["Frühling", "Tickets sold, including canceled"]);
     assert!(!body_text(&page).contains("<b>Frühling"));
     let table = organizer.get("/organizer/analytics.csv?per=campaign").await;
     assert_shows(&table, 200, &["\r\n<b>Frühling,'=1+1,,USD,1,2,90.00\r\n"]);

@@ -198,6 +198,12 @@ async fn wheelchair_filter_finds_halls_with_accessible_seats() {
     let wanted = "q=midnight&accessibility=wheelchair";
     wait_for_index(&show, async || result_titles(&search_page(&show, wanted).await) == ["Midnight Quartet"])
         .await;
+
+    let in_words = search_page(&show, "q=wheelchair+accessible+jazz").await;
+    assert_eq!(in_words["conditions"]["accessibility"], "wheelchair");
+    assert_eq!(result_titles(&in_words), ["Midnight Quartet"]);
+    let page = show.get("/search?q=wheelchair+accessible+jazz", &[("accept", "text/html")]).await;
+    assert_shows(&page, 200, &["value=\"wheelchair\" selected", "chip\">Wheelchair spaces<"]);
     show.close().await;
 }
 
@@ -424,9 +430,20 @@ async fn the_page_shows_its_conditions_and_asks_for_an_unknown_location() {
     assert_eq!(search_page(&show, "q=boats+near+me").await["conditions"]["needs_location"], true);
     assert_eq!(search_page(&show, "q=boats+near+me&zip=94612").await["conditions"]["needs_location"], false);
 
-    let facts = EventDetails { age_rating: "PG-13".to_owned(), ..facts };
+    let in_portuguese = [("accept", "text/html"), ("accept-language", "pt-BR")];
+    assert_shows(
+        &show.get("/search?q=boats+sexta", &in_portuguese).await,
+        200,
+        &["name=\"q\" value=\"boats\""],
+    );
+
+    let facts = EventDetails { title: "Waiting Room".to_owned(), age_rating: "PG-13".to_owned(), ..facts };
     apply_catalog_action(&show.house, Action::UpdateEvent { event, version: None, facts }).await;
     wait_for_index(&show, async || search_page(&show, "audience=children").await["total"] == 0).await;
+    assert_eq!(result_titles(&search_page(&show, "q=waiting+room").await)[0], "Waiting Room");
+    let titled = page("q=waiting+room").await;
+    let position = |id: &str| body_text(&titled).find(&format!("data-testid=\"{id}\"")).unwrap();
+    assert!(position("result") < position("search-help"));
     show.close().await;
 }
 
@@ -463,5 +480,17 @@ async fn a_search_for_a_day_uses_its_prices_and_links_to_it() {
     let (earlier_days, linked_day) = html.split_once("id=\"linked-day\"").unwrap();
     assert!(earlier_days.contains(&format!("href=\"/performances/{}\"", first.id)));
     assert!(linked_day.contains(&format!("href=\"/performances/{later}\"")));
+
+    // Both events have earlier performances for $15, which do not count.
+    let other = create_event_on_sale(&show, build_event_facts("Hamlet", EventKind::Theatre, &[], &[])).await;
+    let mut offer = default_offer(&HOLD_TERMS, show.house.app.now_ms() + 96 * 3_600_000);
+    offer.prices.iter_mut().for_each(|price| price.amount = 3_000);
+    let action =
+        Action::CreatePerformance { key: None, event: other, event_owner: None, hall: first.hall, offer };
+    apply_catalog_action(&show.house, action).await;
+    wait_for_index(&show, async || search_page(&show, &format!("from={day}")).await["total"] == 2).await;
+    let by_price = show.get(&format!("/search?from={day}&sort=price"), &[("accept", "text/html")]).await;
+    let position = |price: &str| body_text(&by_price).find(price).unwrap();
+    assert!(position("$30.00") < position("$55.00"));
     show.close().await;
 }

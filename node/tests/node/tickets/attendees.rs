@@ -51,6 +51,10 @@ async fn the_checkout_requires_names_and_the_tickets_show_them() {
         submit(&mut browser, &page, checkout, &[("attendee.0", "Ida Lund"), ("attendee.1", " ")]).await;
     assert_shows(&page, 422, &["Enter the name of each attendee.", "value=\"Ida Lund\"", "attendee-fault"]);
     let names = [("attendee.0", "Ida Lund"), ("attendee.1", "Jo <Berg>")];
+    let buyer = [("method", "card_declined"), ("email", "ada@example.com"), ("name", "Ada")];
+    Box::pin(browser.submit(&page, checkout, &[buyer.as_slice(), names.as_slice()].concat())).await;
+    let page = browser.get(checkout).await;
+    assert_shows(&page, 200, &["value=\"Ida Lund\""]);
     let ordered = submit(&mut browser, &page, checkout, &names).await;
     let path = ordered.header("location");
     let page = browser.follow(&ordered).await;
@@ -63,6 +67,13 @@ async fn the_checkout_requires_names_and_the_tickets_show_them() {
     let export = organizer_browser(&show.house).get(&format!("/organizer{seats}/orders.csv")).await;
     for text in [pdf.as_str(), email.as_str(), body_text(&export)] {
         assert!(text.contains("Ida Lund") && text.contains("Jo <Berg>"), "{text}");
+    }
+    for step in ["cancel", "cancel?review=all"] {
+        assert_shows(
+            &organizer_browser(&show.house).get(&format!("{path}/{step}")).await,
+            200,
+            &["· Ida Lund"],
+        );
     }
     let app = &show.house.app;
     let stored = app.selling.order_with_receipt(order).unwrap().unwrap().order;

@@ -376,7 +376,13 @@ async fn a_guest_buys_and_cancels_without_a_script() {
     let booking = browser.follow(&paid).await;
     assert_page(&booking, 200, "Your tickets");
     assert_eq!(body_text(&booking).matches("data-testid=\"qr\"").count(), 2);
-    assert_page(&Browser::new(&show.house).get(&booking_at).await, 404, "We cannot show you this booking");
+    for path in [booking_at.as_str(), "/bookings/ord_01kc0000000000000000000000"] {
+        let hidden = Browser::new(&show.house).get(path).await;
+        assert_page(&hidden, 404, "We cannot show you this booking");
+        let link =
+            format!("href=\"/sign-in?then={}\" data-testid=\"error-sign-in\"", path.replace('/', "%2F"));
+        assert!(body_text(&hidden).contains(&link), "{}", body_text(&hidden));
+    }
 
     // The booking link works in another browser and redirects to a URL without the token.
     let link = body_text(&booking).split_once(&format!("{booking_at}?key=")).unwrap().1;

@@ -23,6 +23,7 @@ sales-net = Nach Erstattungen
 sales-net-seasons = Davon Abonnements und Festivalpässe
 sales-net-singles = Davon Einzeltickets
 sales-tickets = Verkaufte Tickets
+sales-tickets-gross = Verkaufte Tickets, inklusive stornierter
 sales-cancelled = Stornierte Tickets
 sales-views = Aufrufe der Ticketseite
 sales-views-words = insgesamt; dann reserviert: { $holds }, gekauft: { $bought }
@@ -40,7 +41,7 @@ sales-nothing = In dieser Zeit wurde nichts verkauft
 sales-nothing-words = Sobald jemand ein Ticket kauft, sehen Sie es hier.
 
 sales-pace = Verkaufstempo
-sales-pace-words = Verkaufte Tickets: { $own }. Frühere Termine in diesem Saal hatten zu diesem Zeitpunkt im Schnitt { $earlier }.
+sales-pace-words = Verkaufte Tickets nach Stornierungen: { $own }. Frühere Termine in diesem Saal hatten zu diesem Zeitpunkt im Schnitt { $earlier }.
 sales-days-before = { $count ->
     [0] Am selben Tag
     [one] 1 Tag vorher

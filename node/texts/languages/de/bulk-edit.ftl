@@ -7,6 +7,12 @@ bulk-for-upcoming-from = Für alle kommenden ab diesem Tag
 bulk-prices = Preise ändern
 bulk-policy = Bedingungen ändern
 bulk-kills = Gesperrte Plätze kopieren
+bulk-seat-map = Neuesten Saalplan verwenden
+bulk-seat-map-outdated = { $count ->
+    [one] { $count } kommender Termin wird noch mit einem älteren Saalplan verkauft.
+   *[other] { $count } kommende Termine werden noch mit einem älteren Saalplan verkauft.
+}
+bulk-seat-map-unpriced = „{ $name }“ hat keinen Preis. Diese Plätze sind daher nicht im Verkauf.
 bulk-cancel = Termine absagen
 bulk-select-some = Wählen Sie auf der Seite der Veranstaltung 1 bis { $most } Termine aus.
 bulk-first-only = Nur die ersten { $most } Termine sind ausgewählt. Stellen Sie für die übrigen in der Liste ein späteres Datum ein und wiederholen Sie die Änderung.

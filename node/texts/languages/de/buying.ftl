@@ -84,6 +84,7 @@ payment-takes-long = Ihre Zahlung dauert länger als die Reservierung
 payment-takes-long-words = Trifft sie ein, erhalten Sie dieselben Tickets, sofern sie noch frei sind. Andernfalls geht das Geld automatisch zurück.
 payment-declined = Die Zahlung ist fehlgeschlagen
 payment-declined-words = { $said } Es wurde nichts abgebucht.
+payment-reordered-words = Für diesen Versuch wurde nichts abgebucht. Dieselben Tickets wurden danach erneut bestellt.
 pay-again = Zahlung erneut versuchen
 paid-too-late = Die Tickets wurden vor Eingang Ihrer Zahlung verkauft
 paid-too-late-words = Wir erstatten den gesamten Betrag automatisch auf Ihr Zahlungsmittel.

@@ -1,6 +1,7 @@
 # Choices and details at checkout, and links with a promo code.
 checkout-update = Summe aktualisieren
 checkout-review = Ihre Änderungen sind gespeichert, und es wurde nichts abgebucht. Bitte prüfen Sie die Summe und bestellen Sie erneut.
+checkout-choices-lost = Ein Code, eine Spende oder ein Extra aus Ihrer früheren Auswahl ist für diese Tickets nicht verfügbar. Prüfen Sie Ihre Bestellung, bevor Sie bezahlen.
 checkout-below-minimum = Online-Zahlungen sind ab { $amount } möglich. Es wurde nichts abgebucht. Bitte fügen Sie ein Ticket oder ein Extra hinzu, oder kaufen Sie an der Kasse.
 checkout-have-code = Haben Sie einen Aktionscode?
 checkout-code = Aktionscode

@@ -21,6 +21,6 @@ confirmation-forget = Gastbuchungen von diesem Gerät entfernen
 confirmation-booking-missing = Fehlt eine Buchung?
 confirmation-receipt = Bestellübersicht
 confirmation-receipt-pdf = Beleg oder Rechnung als PDF abrufen
-confirmation-booking-updated = Buchung geändert: { $title }
+confirmation-partly-canceled = Buchung teilweise storniert: { $title }
 confirmation-new-time = Neuer Termin: { $when }
 confirmation-help-wrong-email = Als Gast die falsche E-Mail-Adresse eingegeben? Öffnen Sie die Buchung innerhalb einer Stunde unter [Meine Buchungen] in dem Browser, mit dem Sie gekauft haben, und korrigieren Sie die Adresse. Danach schreiben Sie uns bitte.

@@ -82,6 +82,7 @@ editor-said-copies = { $count ->
 }
 editor-capacity-kept = Die neue Kapazität gilt für neue Termine. Bestehende Termine behalten ihre.
 editor-capacity-apply = Auf kommende Termine anwenden
+editor-outdated-show = Termine anzeigen
 editor-said-saved = Der Saal ist gespeichert
 
 editor-did-block = Block hinzufügen

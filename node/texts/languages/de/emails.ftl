@@ -10,6 +10,7 @@ letter-unpaid-words = Ihre Zahlung ist nicht zustande gekommen, deshalb haben Si
 letter-cancelled = Tickets storniert: { $title }
 # $places: sections, rows and seats.
 letter-kept = Sie behalten: { $places }.
+email-canceled-seats = Storniert: { $places }.
 email-your-seats = Ihre Tickets:
 email-seats-on-date = Tickets an diesem Termin:
 email-seat-transferred = { $seat } (übertragen)
@@ -60,6 +61,7 @@ email-payment-link = Bezahlen Sie Ihre Tickets: { $title }
 email-payment-link-words = Die Kasse hat diese Tickets für Sie reserviert. Wenn Sie bis { $when } nicht bezahlen, gehen sie zurück in den Verkauf.
 email-payment-link-action = Jetzt bezahlen
 email-payment-link-foot = Wenn Sie diese Tickets nicht bestellt haben, können Sie diese E-Mail ignorieren.
+email-reservation-canceled-words = Die Kasse hatte für diese Vorstellung Tickets für Sie reserviert. Sie wurden Ihnen nicht berechnet und können nicht mehr bezahlt werden. Enthält Ihr Zahlungslink weitere Vorstellungen, gilt er für diese weiter.
 letter-reissued = Ihre neuen Tickets: { $title }
 letter-reissued-words = Die Bank hat die Rückbuchung aufgehoben, Ihre Tickets gelten also wieder. Sie haben neue Codes; frühere Exemplare gelten nicht mehr.
 letter-blocked = Ticket gesperrt: { $title }

@@ -41,4 +41,6 @@ guests-count = { $count ->
 guests-arrived = Angekommen
 guests-arrived-of = Angekommen: { $arrived } von { $tickets }
 guests-remove = Entfernen
+guests-remove-words = Wenn Sie einen Gast entfernen, werden seine unbenutzten Tickets storniert.
 guests-removed = Die unbenutzten Tickets des Gastes wurden storniert.
+guests-canceled = Die Tickets dieser Gäste wurden mit der Vorstellung storniert. Gäste ohne E-Mail-Adresse wurden nicht benachrichtigt; bitte informieren Sie sie selbst.

@@ -17,3 +17,6 @@ purchase-elsewhere = Im früheren Ticketshop
 purchase-net-paid = Insgesamt bezahlt
 purchase-unpaid = Noch zu zahlen
 purchase-owed = Noch zu erstatten
+purchase-invoice-reduced = Von der Rechnung abgezogen
+purchase-original-order = Ursprüngliche Bestellung
+purchase-adjustment = Sonstige Anpassungen

@@ -4,6 +4,7 @@ org-organize = Dashboard
 org-value-add = Hinzufügen
 org-value-remove = Diesen Wert entfernen
 org-warnings = Vor dem Speichern prüfen
+org-input-restored = Dieses Formular zeigt Ihre früheren Eingaben, die möglicherweise noch nicht gespeichert sind.
 org-save-anyway = Trotzdem speichern
 org-optional = optional
 org-save = Speichern
@@ -144,12 +145,13 @@ org-free = Frei
 org-killed = Gesperrt
 org-revenue = Einnahmen
 org-refunded = Erstattet
+org-refunded-elsewhere = Außerdem erstattet: Gebühren und Spenden anderer Termine
 org-waiting = Offene Zahlungen
 org-tickets = { $count ->
     [one] Ein Ticket
    *[other] { $count } Tickets
 }
-org-tickets-sold = Verkaufte Tickets
+org-valid-tickets = Gültige Tickets
 org-tickets-word = Tickets
 org-total = Summe
 org-prices = Preise
@@ -263,6 +265,8 @@ org-series-existing-window = { $count ->
    *[other] { $count } Termine bestehen bereits. Nur ihr Einlasszeitraum ändert sich.
 }
 org-series-except = Außer am
+org-series-except-ranges = Außer in den Zeiträumen
+org-series-except-ranges-hint = Zum Beispiel: 24.12.2027 – 26.12.2027, 1.7.2028 – 14.7.2028
 org-sale = Verkauf
 org-doors-before = Einlass, Minuten davor
 org-sale-ends-before = Verkaufsende, Minuten davor
@@ -293,7 +297,11 @@ org-cancelled-all-refunded = Alle Bestellungen sind storniert, und keine Erstatt
 
 org-call-off = Termin absagen
 org-call-off-words = Es wird nichts mehr verkauft, und alle bekommen alles zurück, was auch immer vereinbart war. Das lässt sich nicht rückgängig machen.
-org-call-off-follow-up = Sie können den Gästen auch danach noch schreiben. Reservierungen bleiben mit Telefonnummer auf der Seite des Termins, damit Sie dort anrufen können.
+org-call-off-follow-up = Sie können den Gästen auch danach noch schreiben. Reservierungen bleiben mit Telefonnummer auf der Seite des Termins, damit Sie dort anrufen können. Wer einen Zahlungslink erhalten hat, bekommt auch eine E-Mail.
+org-call-off-unreachable = { $count ->
+    [one] Eine Bestellung hat keine E-Mail-Adresse. Dieser Gast wird nicht benachrichtigt; bitte informieren Sie ihn selbst.
+   *[other] { $count } Bestellungen haben keine E-Mail-Adresse. Diese Gäste werden nicht benachrichtigt; bitte informieren Sie sie selbst.
+}
 org-call-off-unpaid-baskets = { $count ->
     [one] { $count } unbezahlter Kauf per Überweisung enthält weitere Vorstellungen. Er endet ganz: Auch diese Tickets werden freigegeben und müssen neu bestellt werden.
    *[other] { $count } unbezahlte Käufe per Überweisung enthalten weitere Vorstellungen. Sie enden ganz: Auch diese Tickets werden freigegeben und müssen neu bestellt werden.
@@ -556,6 +564,7 @@ org-fault-items = Wählen Sie höchstens { $most } aus.
 org-fault-same-venue = Wählen Sie nur Vorstellungen derselben Spielstätte.
 org-fault-whole = Schreiben Sie eine ganze Zahl.
 org-fault-doors = Der Einlass muss vor dem Beginn liegen.
+org-fault-same-time = Der Termin hat diese Zeiten bereits. Geben Sie eine andere Zeit ein.
 org-fault-sale-order = Der Verkauf muss nach seinem Anfang enden.
 org-fault-sale-late = Der Verkauf muss binnen eines Tages nach Beginn enden.
 org-fault-twice = Das steht zweimal da.
@@ -601,6 +610,7 @@ org-fault-no-ticket = Wählen Sie mindestens ein Ticket.
 org-fault-no-ticket-left = Es gibt kein gültiges Ticket mehr zu stornieren.
 org-fault-table = Die Preistabelle hat sich geändert. Füllen Sie sie aus und speichern Sie erneut.
 org-fault-key-taken = Sie haben schon etwas mit diesem Namen: { $key }.
+org-by-now-conflict = Inzwischen geändert. Speichern Sie erneut, um den Wert durch Ihre Eingabe zu ersetzen.
 org-by-now = Inzwischen steht hier: { $value }
 org-by-now-nothing = Inzwischen ist das Feld leer.
 
@@ -665,6 +675,7 @@ org-transfer-tickets = Diese Tickets weitergeben
 org-transfer-send = Tickets weitergeben
 org-transfer-back = Zurück zur Bestellung
 org-transfer-link = Link zum Annehmen des Tickets, falls die E-Mail nicht ankommt
+org-transfer-canceled = Die Weitergabe wurde abgebrochen. Das Ticket hat einen neuen Code, und frühere Exemplare des Käufers gelten nicht mehr. Senden Sie die Tickets auf der Seite der Bestellung erneut.
 org-transfer-used = Dieses Ticket wurde bereits zum Einlass benutzt und kann nicht weitergegeben werden.
 org-transfer-held = Dieses Ticket wurde bereits weitergegeben. Sein Inhaber kann es über den eigenen Link weitergeben.
 org-transfer-no-ticket = Diese Bestellung hat kein gültiges Ticket. Unbezahlte Tickets, Gutscheine und Mehrfachkarten lassen sich nicht weitergeben.

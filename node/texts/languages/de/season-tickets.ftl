@@ -104,6 +104,9 @@ renewals-no-email = Keine E-Mail-Adresse
 renewals-invited = Eingeladen
 renewals-seat-taken = { $seat } war für { $when } schon vergeben
 renewals-seats-missing = Plätze, die im neuen Saalplan fehlen: { $number }
+renewals-seat-unpriced = { $seat } hat in diesem Abo keinen Preis
+renewals-not-invited = Kein Platz kann verlängert werden, daher wird keine Einladung gesendet
+renewals-category-unpriced = „{ $name }“ hatte in der letzten Spielzeit einen Preis, jetzt aber nicht. Abonnenten können diese Plätze nicht verlängern.
 renewals-invite = Einladungen senden
 renewals-booking = Bestellung ansehen
 renewals-link = Link zur Verlängerung
@@ -157,6 +160,7 @@ subscribers-without-ticket = { $count ->
 }
 subscribers-release-date = Alle freigehaltenen Plätze dieses Termins freigeben
 subscribers-release-date-words = Die Plätze gehen in den freien Verkauf, außer sie sind reserviert oder warten auf eine Verlängerung. Das lässt sich nicht rückgängig machen.
+subscribers-release-seats-words = Wenn Sie die Plätze freigeben, gehen sie für diese Vorstellung in den freien Verkauf.
 subscribers-date-kept = Plätze freigehalten
 subscribers-date-taken = Plätze vergeben
 subscribers-date-reserved = An der Kasse reserviert

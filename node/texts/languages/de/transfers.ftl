@@ -18,6 +18,10 @@ link-is-written = Wir schicken den Link auch per E-Mail dorthin.
 write-to = An { $email } schreiben
 offer-mail-subject = Ein Ticket für dich
 call-back = Weitergabe abbrechen
+transfer-cancel-hint = Wenn Sie die Weitergabe abbrechen, gilt der Link nicht mehr, und das Ticket bekommt einen neuen Code.
+transfer-canceled = Die Weitergabe wurde abgebrochen
+transfer-canceled-words = Das Ticket hat einen neuen Code. Sein Code in früheren E-Mails, PDFs und Ausdrucken gilt nicht mehr.
+transfer-new-pdf = Neues PDF herunterladen
 
 # Für die, die stornieren.
 cancel-given = { $name } hat dieses Ticket und verliert es.

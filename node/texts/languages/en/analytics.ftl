@@ -23,6 +23,7 @@ sales-net = After refunds
 sales-net-seasons = Of which season tickets and festival passes
 sales-net-singles = Of which single tickets
 sales-tickets = Tickets sold
+sales-tickets-gross = Tickets sold, including canceled
 sales-cancelled = Tickets canceled
 sales-views = Ticket page views
 sales-views-words = all time; reservations: { $holds }, orders: { $bought }
@@ -43,7 +44,7 @@ sales-pace = Sales pace
 sales-pace-words = { $own ->
     [one] { $own } ticket
    *[other] { $own } tickets
-} sold. On average, earlier performances in this hall had sold { $earlier } by this point.
+} sold, after cancellations. On average, earlier performances in this hall had sold { $earlier } by this point.
 sales-days-before = { $count ->
     [0] On the day
     [one] 1 day before

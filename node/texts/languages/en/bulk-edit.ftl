@@ -7,6 +7,12 @@ bulk-for-upcoming-from = For all upcoming from this date
 bulk-prices = Change prices
 bulk-policy = Change policy
 bulk-kills = Copy blocked seats
+bulk-seat-map = Use the latest seat map
+bulk-seat-map-outdated = { $count ->
+    [one] { $count } upcoming performance still sells an older seat map.
+   *[other] { $count } upcoming performances still sell an older seat map.
+}
+bulk-seat-map-unpriced = “{ $name }” has no price, so its seats are not on sale.
 bulk-cancel = Cancel performances
 bulk-select-some = Select between 1 and { $most } performances on the event’s page.
 bulk-first-only = Only the first { $most } performances are selected. For the others, set a later start date in the list and repeat the change.

@@ -90,6 +90,7 @@ payment-takes-long = Your payment is taking longer than expected
 payment-takes-long-words = Your reservation has expired. If the payment goes through, you get the same tickets if they are still available, or else an automatic refund.
 payment-declined = The payment did not go through
 payment-declined-words = { $said } Nothing was charged.
+payment-reordered-words = Nothing was charged for this attempt. The same tickets were ordered again afterward.
 pay-again = Try paying again
 paid-too-late = Your tickets were sold before the payment arrived
 paid-too-late-words = You will be refunded in full to your original payment method.

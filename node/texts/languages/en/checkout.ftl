@@ -1,6 +1,7 @@
 # Choices and details at checkout, and links with a promo code.
 checkout-update = Update total
 checkout-review = Your changes are saved, and you have not been charged. Please check the total and order again.
+checkout-choices-lost = A promo code, donation or extra that you chose earlier is not available with these tickets. Check your order before you pay.
 checkout-below-minimum = Online payments start at { $amount }. You have not been charged. Please add a ticket or an extra, or buy at the box office.
 checkout-have-code = Have a promo code?
 checkout-code = Promo code

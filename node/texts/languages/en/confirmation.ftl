@@ -21,6 +21,6 @@ confirmation-forget = Forget guest bookings on this device
 confirmation-booking-missing = Missing a booking?
 confirmation-receipt = Order summary
 confirmation-receipt-pdf = Get a receipt or invoice as PDF
-confirmation-booking-updated = Booking updated: { $title }
+confirmation-partly-canceled = Booking partly canceled: { $title }
 confirmation-new-time = New date and time: { $when }
 confirmation-help-wrong-email = Entered the wrong e-mail address as a guest? Within an hour of your order, open the booking from [My bookings] in the browser that you bought with, and correct it. After that, write to us.

@@ -79,6 +79,7 @@ editor-said-copies = { $count ->
 }
 editor-capacity-kept = The new capacity applies to new performances. Existing performances keep theirs.
 editor-capacity-apply = Apply to upcoming performances
+editor-outdated-show = Show performances
 editor-said-saved = Hall saved
 
 editor-did-block = add a block

@@ -10,6 +10,7 @@ letter-unpaid-words = Your payment did not go through, so no tickets were issued
 letter-cancelled = Tickets canceled: { $title }
 # $places: sections, rows and seats.
 letter-kept = Still valid: { $places }.
+email-canceled-seats = Canceled: { $places }.
 email-your-seats = Your tickets:
 email-seats-on-date = Tickets on this date:
 email-seat-transferred = { $seat } (transferred)
@@ -61,6 +62,7 @@ email-payment-link = Pay for your tickets: { $title }
 email-payment-link-words = The box office has reserved these tickets for you. If you have not paid by { $when }, they go back on sale.
 email-payment-link-action = Pay now
 email-payment-link-foot = If you did not order these tickets, you can ignore this e-mail.
+email-reservation-canceled-words = The box office had reserved tickets for you for this performance. You have not been charged for them, and they can no longer be paid. If your payment link includes other performances, it still works for those.
 letter-reissued = Your new tickets: { $title }
 letter-reissued-words = The bank has reversed the chargeback, so your tickets are valid again. They have new codes; earlier copies no longer work.
 letter-blocked = Ticket suspended: { $title }

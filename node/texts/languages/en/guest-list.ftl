@@ -41,4 +41,6 @@ guests-count = { $count ->
 guests-arrived = Arrived
 guests-arrived-of = Arrived: { $arrived } of { $tickets }
 guests-remove = Remove
+guests-remove-words = Removing a guest cancels their unused tickets.
 guests-removed = The guest’s unused tickets were canceled.
+guests-canceled = These guests’ tickets were canceled with the performance. Guests without an e-mail address were not notified, so contact them yourself.

@@ -17,3 +17,6 @@ purchase-elsewhere = In the previous ticket shop
 purchase-net-paid = Total paid
 purchase-unpaid = Still to pay
 purchase-owed = Still to be refunded
+purchase-invoice-reduced = Deducted from the invoice
+purchase-original-order = Original order
+purchase-adjustment = Other adjustments

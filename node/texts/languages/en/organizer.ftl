@@ -4,6 +4,7 @@ org-organize = Dashboard
 org-value-add = Add
 org-value-remove = Remove this value
 org-warnings = Check before saving
+org-input-restored = This form shows your earlier input, which may not be saved yet.
 org-save-anyway = Save anyway
 org-optional = optional
 org-save = Save
@@ -144,12 +145,13 @@ org-free = Available
 org-killed = Blocked
 org-revenue = Revenue
 org-refunded = Refunded
+org-refunded-elsewhere = Also refunded: fees and donations of other performances
 org-waiting = Pending payments
 org-tickets = { $count ->
     [one] 1 ticket
    *[other] { $count } tickets
 }
-org-tickets-sold = Tickets sold
+org-valid-tickets = Valid tickets
 org-tickets-word = Tickets
 org-total = Total
 org-prices = Prices
@@ -263,6 +265,8 @@ org-series-existing-window = { $count ->
    *[other] { $count } performances already exist. Only their admission window changes.
 }
 org-series-except = Skip dates
+org-series-except-ranges = Skip date ranges
+org-series-except-ranges-hint = For example: 2027-12-24 – 2027-12-26, 2028-07-01 – 2028-07-14
 org-sale = Sales period
 org-doors-before = Doors open (minutes before the start)
 org-sale-ends-before = Sales end (minutes before the start)
@@ -293,7 +297,11 @@ org-cancelled-all-refunded = All orders are canceled, and no refunds are outstan
 
 org-call-off = Cancel this performance
 org-call-off-words = Sales will stop and all buyers will be refunded in full, regardless of your cancellation policy. This cannot be undone.
-org-call-off-follow-up = You can still e-mail the ticket holders afterward. Reservations stay on the performance’s page with their phone numbers, so that you can call those customers.
+org-call-off-follow-up = You can still e-mail the ticket holders afterward. Reservations stay on the performance’s page with their phone numbers, so that you can call those customers. Those who were sent a payment link also get an e-mail.
+org-call-off-unreachable = { $count ->
+    [one] One order has no e-mail address. Its guest will not be notified, so contact them yourself.
+   *[other] { $count } orders have no e-mail address. Their guests will not be notified, so contact them yourself.
+}
 org-call-off-unpaid-baskets = { $count ->
     [one] { $count } unpaid purchase by bank transfer includes other performances. It ends as a whole, so the buyer loses those tickets too and must order them again.
    *[other] { $count } unpaid purchases by bank transfer include other performances. Each ends as a whole, so the buyers lose those tickets too and must order them again.
@@ -556,6 +564,7 @@ org-fault-items = Choose at most { $most }.
 org-fault-same-venue = Choose only performances at the same venue.
 org-fault-whole = Enter a whole number.
 org-fault-doors = The doors must open before the start.
+org-fault-same-time = The performance already has these times. Enter a different time.
 org-fault-sale-order = The sale must end after it begins.
 org-fault-sale-late = The sale must end within a day of the start.
 org-fault-twice = This is listed twice.
@@ -601,6 +610,7 @@ org-fault-no-ticket = Choose at least one ticket.
 org-fault-no-ticket-left = There is no valid ticket left to cancel.
 org-fault-table = The price table has changed. Fill it in and save again.
 org-fault-key-taken = You already use the reference { $key }.
+org-by-now-conflict = Changed in the meantime. Save again to replace it with your entry.
 org-by-now = Current value: { $value }
 org-by-now-nothing = Current value: empty
 
@@ -665,6 +675,7 @@ org-transfer-tickets = Tickets to transfer
 org-transfer-send = Transfer tickets
 org-transfer-back = Back to the order
 org-transfer-link = Link for accepting the ticket, in case the e-mail does not arrive
+org-transfer-canceled = The transfer was canceled. The ticket has a new code, and the buyer’s earlier copies no longer work. Send the tickets again from the order’s page.
 org-transfer-used = This ticket was already used for entry, so it cannot be transferred.
 org-transfer-held = This ticket was already transferred. Its holder can pass it on from their own link.
 org-transfer-no-ticket = This order has no valid ticket to transfer. Unpaid tickets, gift cards and passes cannot be transferred.

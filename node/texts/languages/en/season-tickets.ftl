@@ -104,6 +104,9 @@ renewals-no-email = No e-mail address
 renewals-invited = Invited
 renewals-seat-taken = { $seat } was already taken for { $when }
 renewals-seats-missing = Seats missing from the new seat map: { $number }
+renewals-seat-unpriced = { $seat } has no price in this series
+renewals-not-invited = No seat can be renewed, so no invitation is sent
+renewals-category-unpriced = “{ $name }” had a price last season, but has none now. Subscribers cannot renew those seats.
 renewals-invite = Send invitations
 renewals-booking = View order
 renewals-link = Renewal link
@@ -157,6 +160,7 @@ subscribers-without-ticket = { $count ->
 }
 subscribers-release-date = Release all kept seats on this date
 subscribers-release-date-words = The seats go on general sale, except for those that are reserved or await a renewal. This cannot be undone.
+subscribers-release-seats-words = If you release the seats, they go on general sale for this performance.
 subscribers-date-kept = Seats kept
 subscribers-date-taken = Seats taken
 subscribers-date-reserved = Reserved at the till

@@ -18,6 +18,10 @@ link-is-written = We will also e-mail them the link.
 write-to = Write to { $email }
 offer-mail-subject = A ticket for you
 call-back = Cancel transfer
+transfer-cancel-hint = If you cancel the transfer, the link stops working and the ticket gets a new code.
+transfer-canceled = The transfer was canceled
+transfer-canceled-words = The ticket has a new code. Its code in earlier e-mails, PDFs and printouts no longer works.
+transfer-new-pdf = Download the new PDF
 
 # For the buyer, when cancelling.
 cancel-given = { $name } has this ticket and will lose it.

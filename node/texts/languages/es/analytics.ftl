@@ -23,6 +23,7 @@ sales-net = Tras reembolsos
 sales-net-seasons = De ello, abonos y pases de festival
 sales-net-singles = De ello, entradas sueltas
 sales-tickets = Entradas vendidas
+sales-tickets-gross = Entradas vendidas, incluidas las canceladas
 sales-cancelled = Entradas canceladas
 sales-views = Visitas a la página de entradas
 sales-views-words = en total; reservas: { $holds }, compras: { $bought }
@@ -40,7 +41,7 @@ sales-nothing = No se vendió nada en este periodo
 sales-nothing-words = En cuanto alguien compre una entrada, aparecerá aquí.
 
 sales-pace = Ritmo de venta
-sales-pace-words = Entradas vendidas: { $own }. A estas alturas, las fechas anteriores en esta sala llevaban { $earlier } de media.
+sales-pace-words = Entradas vendidas tras cancelaciones: { $own }. A estas alturas, las fechas anteriores en esta sala llevaban { $earlier } de media.
 sales-days-before = { $count ->
     [0] El mismo día
     [one] 1 día antes

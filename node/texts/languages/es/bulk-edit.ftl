@@ -7,6 +7,12 @@ bulk-for-upcoming-from = Para todas las próximas desde esta fecha
 bulk-prices = Cambiar precios
 bulk-policy = Cambiar condiciones
 bulk-kills = Copiar butacas fuera de venta
+bulk-seat-map = Usar el plano más reciente
+bulk-seat-map-outdated = { $count ->
+    [one] { $count } próxima función se vende todavía con un plano anterior.
+   *[other] { $count } próximas funciones se venden todavía con un plano anterior.
+}
+bulk-seat-map-unpriced = «{ $name }» no tiene precio, por lo que sus butacas no están a la venta.
 bulk-cancel = Cancelar funciones
 bulk-select-some = Seleccione entre 1 y { $most } funciones en la página del evento.
 bulk-first-only = Solo se han seleccionado las primeras { $most } funciones. Para las demás, elija una fecha posterior en la lista y repita el cambio.

@@ -84,6 +84,7 @@ payment-takes-long = Su pago tarda más que la reserva
 payment-takes-long-words = Cuando llegue, tendrá las mismas entradas si siguen libres. Si no, el dinero se le devolverá automáticamente.
 payment-declined = El pago no se ha completado
 payment-declined-words = { $said } No se ha cobrado nada.
+payment-reordered-words = No se ha cobrado nada por este intento. Las mismas entradas se volvieron a pedir después.
 pay-again = Volver a intentar el pago
 paid-too-late = Las entradas se vendieron antes de que llegara el pago
 paid-too-late-words = Se le devolverá todo el dinero por la misma vía, sin que tenga que pedirlo.

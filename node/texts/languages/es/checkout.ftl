@@ -1,6 +1,7 @@
 # Choices and details at checkout, and links with a promo code.
 checkout-update = Actualizar el total
 checkout-review = Los cambios se han guardado y no se ha cobrado nada. Compruebe el total y vuelva a hacer el pedido.
+checkout-choices-lost = Un código, una donación o un extra que eligió antes no está disponible con estas entradas. Revise su pedido antes de pagar.
 checkout-below-minimum = El pago en línea es posible a partir de { $amount }. No se ha cobrado nada. Añada una entrada o un extra, o compre en taquilla.
 checkout-have-code = ¿Tiene un código promocional?
 checkout-code = Código promocional

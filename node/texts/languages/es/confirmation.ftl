@@ -21,6 +21,6 @@ confirmation-forget = Olvidar las reservas en este dispositivo
 confirmation-booking-missing = ¿Falta alguna reserva?
 confirmation-receipt = Resumen de la compra
 confirmation-receipt-pdf = Obtener el recibo o la factura en PDF
-confirmation-booking-updated = Reserva actualizada: { $title }
+confirmation-partly-canceled = Reserva cancelada en parte: { $title }
 confirmation-new-time = Nueva fecha y hora: { $when }
 confirmation-help-wrong-email = ¿Escribió mal su correo al comprar como invitado? Durante la primera hora, abra la reserva desde [Mis reservas] en el navegador con el que compró y corríjalo. Después, escríbanos.

@@ -82,6 +82,7 @@ editor-said-copies = { $count ->
 }
 editor-capacity-kept = El nuevo aforo se aplica a las funciones nuevas. Las existentes conservan el suyo.
 editor-capacity-apply = Aplicar a las próximas funciones
+editor-outdated-show = Ver las funciones
 editor-said-saved = La sala está guardada
 
 editor-did-block = añadir un bloque

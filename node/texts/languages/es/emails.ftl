@@ -10,6 +10,7 @@ letter-unpaid-words = Su pago no se completó, así que no tiene entradas. Lo qu
 letter-cancelled = Entradas anuladas: { $title }
 # $places: sections, rows and seats.
 letter-kept = Conserva: { $places }.
+email-canceled-seats = Entradas canceladas: { $places }.
 email-your-seats = Sus entradas:
 email-seats-on-date = Entradas en esta fecha:
 email-seat-transferred = { $seat } (entrada transferida)
@@ -60,6 +61,7 @@ email-payment-link = Pague sus entradas: { $title }
 email-payment-link-words = La taquilla le ha apartado estas entradas. Si no las paga a tiempo, vuelven a la venta. Plazo: { $when }
 email-payment-link-action = Pagar ahora
 email-payment-link-foot = Si no ha pedido estas entradas, puede ignorar este correo.
+email-reservation-canceled-words = La taquilla le había apartado entradas para esta función. No se le han cobrado y ya no se pueden pagar. Si su enlace de pago incluye otras funciones, sigue sirviendo para ellas.
 letter-reissued = Sus nuevas entradas: { $title }
 letter-reissued-words = El banco ha anulado el contracargo, así que sus entradas vuelven a ser válidas. Tienen códigos nuevos; las copias anteriores ya no sirven.
 letter-blocked = Entrada suspendida: { $title }

@@ -41,4 +41,6 @@ guests-count = { $count ->
 guests-arrived = Han llegado
 guests-arrived-of = Han llegado { $arrived } de { $tickets }
 guests-remove = Quitar
+guests-remove-words = Al quitar a un invitado se cancelan sus entradas sin usar.
 guests-removed = Se han cancelado las entradas sin usar del invitado.
+guests-canceled = Las entradas de estos invitados se cancelaron con la función. No se ha avisado a los invitados sin dirección de correo; contacte usted con ellos.

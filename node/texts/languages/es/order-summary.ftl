@@ -17,3 +17,6 @@ purchase-elsewhere = En la tienda anterior
 purchase-net-paid = Total pagado
 purchase-unpaid = Pendiente de pago
 purchase-owed = Pendiente de devolución
+purchase-invoice-reduced = Descontado de la factura
+purchase-original-order = Pedido original
+purchase-adjustment = Otros ajustes

@@ -4,6 +4,7 @@ org-organize = Panel
 org-value-add = Añadir
 org-value-remove = Quitar este valor
 org-warnings = Revisar antes de guardar
+org-input-restored = Este formulario muestra lo que escribió antes, que quizá aún no se haya guardado.
 org-save-anyway = Guardar de todos modos
 org-optional = opcional
 org-save = Guardar
@@ -144,12 +145,13 @@ org-free = Libres
 org-killed = Bloqueadas
 org-revenue = Ingresos
 org-refunded = Devuelto
+org-refunded-elsewhere = También devuelto: cargos y donaciones de otras fechas
 org-waiting = Pagos en curso
 org-tickets = { $count ->
     [one] Una entrada
    *[other] { $count } entradas
 }
-org-tickets-sold = Entradas vendidas
+org-valid-tickets = Entradas válidas
 org-tickets-word = Entradas
 org-total = Total
 org-prices = Precios
@@ -263,6 +265,8 @@ org-series-existing-window = { $count ->
    *[other] { $count } funciones ya existen. Solo cambia su franja de acceso.
 }
 org-series-except = Pero no el
+org-series-except-ranges = Ni en estos períodos
+org-series-except-ranges-hint = Por ejemplo: 24/12/2027 – 26/12/2027, 17/7/2028 – 31/7/2028
 org-sale = Venta
 org-doors-before = Puertas, minutos antes
 org-sale-ends-before = Fin de venta, minutos antes
@@ -293,7 +297,11 @@ org-cancelled-all-refunded = Todos los pedidos están cancelados y no queda ning
 
 org-call-off = Cancelar la función
 org-call-off-words = Se detendrá la venta y se reembolsará el importe íntegro a todos, sea cual sea la política de cancelación. No se puede deshacer.
-org-call-off-follow-up = Después podrá seguir escribiendo a quienes tenían entradas. Las reservas permanecen en la página de la función con su teléfono, para que pueda llamar a esos clientes.
+org-call-off-follow-up = Después podrá seguir escribiendo a quienes tenían entradas. Las reservas permanecen en la página de la función con su teléfono, para que pueda llamar a esos clientes. Quienes recibieron un enlace de pago reciben también un correo.
+org-call-off-unreachable = { $count ->
+    [one] Un pedido no tiene dirección de correo. No se avisará a esa persona; contacte usted con ella.
+   *[other] { $count } pedidos no tienen dirección de correo. No se avisará a esas personas; contacte usted con ellas.
+}
 org-call-off-unpaid-baskets = { $count ->
     [one] { $count } compra por transferencia sin pagar incluye otras funciones. Finaliza por completo, así que el comprador pierde también esas entradas y debe volver a pedirlas.
    *[other] { $count } compras por transferencia sin pagar incluyen otras funciones. Finalizan por completo, así que los compradores pierden también esas entradas y deben volver a pedirlas.
@@ -559,6 +567,7 @@ org-fault-items = Elija como máximo { $most }.
 org-fault-same-venue = Elija solo funciones del mismo recinto.
 org-fault-whole = Escriba un número entero.
 org-fault-doors = Las puertas deben abrirse antes del comienzo.
+org-fault-same-time = La función ya tiene este horario. Escriba otra hora.
 org-fault-sale-order = La venta debe terminar después de empezar.
 org-fault-sale-late = La venta debe terminar dentro del día siguiente al comienzo.
 org-fault-twice = Está repetido.
@@ -604,6 +613,7 @@ org-fault-no-ticket = Elija al menos una entrada.
 org-fault-no-ticket-left = Ya no queda ninguna entrada válida que cancelar.
 org-fault-table = La tabla de precios ha cambiado. Rellénela y guarde de nuevo.
 org-fault-key-taken = Ya tiene otro con ese nombre: { $key }.
+org-by-now-conflict = Se ha modificado entretanto. Guarde de nuevo para sustituirlo por lo que ha escrito.
 org-by-now = Valor actual: { $value }
 org-by-now-nothing = Ahora está vacío.
 
@@ -668,6 +678,7 @@ org-transfer-tickets = Entradas que se ceden
 org-transfer-send = Ceder las entradas
 org-transfer-back = Volver al pedido
 org-transfer-link = Enlace para aceptar la entrada, por si el correo no llega
+org-transfer-canceled = Se ha cancelado la cesión. La entrada tiene un código nuevo y las copias anteriores del comprador ya no sirven. Vuelva a enviar las entradas desde la página del pedido.
 org-transfer-used = Esta entrada ya se usó para entrar, así que no se puede ceder.
 org-transfer-held = Esta entrada ya se cedió. Su titular puede cederla desde su propio enlace.
 org-transfer-no-ticket = Este pedido no tiene ninguna entrada válida. Las entradas sin pagar, las tarjetas regalo y los bonos no se pueden ceder.

@@ -104,6 +104,9 @@ renewals-no-email = Sin correo electrónico
 renewals-invited = Invitado
 renewals-seat-taken = { $seat } ya estaba ocupada para el { $when }
 renewals-seats-missing = Butacas que faltan en el nuevo plano: { $number }
+renewals-seat-unpriced = { $seat } no tiene precio en este abono
+renewals-not-invited = No se puede renovar ninguna butaca, por lo que no se envía la invitación
+renewals-category-unpriced = «{ $name }» tenía precio la temporada pasada, pero ahora no. Los abonados no pueden renovar esas butacas.
 renewals-invite = Enviar invitaciones
 renewals-booking = Ver el pedido
 renewals-link = Enlace de renovación
@@ -157,6 +160,7 @@ subscribers-without-ticket = { $count ->
 }
 subscribers-release-date = Liberar todas las butacas guardadas de esta fecha
 subscribers-release-date-words = Las butacas salen a la venta general, salvo las reservadas o pendientes de renovación. No se puede deshacer.
+subscribers-release-seats-words = Si libera las butacas, salen a la venta general para esta función.
 subscribers-date-kept = Butacas guardadas
 subscribers-date-taken = Butacas ocupadas
 subscribers-date-reserved = Reservado en la taquilla

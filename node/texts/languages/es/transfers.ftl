@@ -18,6 +18,10 @@ link-is-written = También enviamos el enlace por correo.
 write-to = Escribir a { $email }
 offer-mail-subject = Una entrada para ti
 call-back = Cancelar la cesión
+transfer-cancel-hint = Si cancela la cesión, el enlace deja de servir y la entrada recibe un código nuevo.
+transfer-canceled = Se ha cancelado la cesión
+transfer-canceled-words = La entrada tiene un código nuevo. El de los correos, PDF e impresiones anteriores ya no sirve.
+transfer-new-pdf = Descargar el nuevo PDF
 
 # Para quien cancela.
 cancel-given = { $name } tiene esta entrada y la pierde.

@@ -80,6 +80,7 @@ payment-takes-long = Votre paiement prend plus de temps que prévu
 payment-takes-long-words = Votre délai a expiré. Si le paiement aboutit, vous recevez les mêmes billets s’ils sont encore disponibles, ou sinon un remboursement automatique.
 payment-declined = Le paiement n’a pas abouti
 payment-declined-words = { $said } Rien n’a été débité.
+payment-reordered-words = Rien n’a été débité pour cette tentative. Les mêmes billets ont été commandés de nouveau ensuite.
 pay-again = Réessayer le paiement
 paid-too-late = Vos billets ont été vendus avant l’arrivée du paiement
 paid-too-late-words = Nous remboursons la totalité sur votre moyen de paiement d’origine.

@@ -1,5 +1,6 @@
 checkout-update = Actualiser le total
 checkout-review = Vos modifications sont enregistrées, et rien ne vous a été débité. Vérifiez le total et commandez à nouveau.
+checkout-choices-lost = Un code promo, un don ou une option de votre choix précédent n’est pas disponible avec ces billets. Vérifiez votre commande avant de payer.
 checkout-below-minimum = Le paiement en ligne est possible à partir de { $amount }. Rien ne vous a été débité. Ajoutez un billet ou une option, ou achetez au guichet.
 checkout-have-code = Vous avez un code promo ?
 checkout-code = Code promo

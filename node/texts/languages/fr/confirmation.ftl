@@ -19,6 +19,6 @@ confirmation-forget = Oublier ces réservations sur cet appareil
 confirmation-booking-missing = Il manque une réservation ?
 confirmation-receipt = Récapitulatif
 confirmation-receipt-pdf = Obtenir un reçu ou une facture en PDF
-confirmation-booking-updated = Réservation mise à jour : { $title }
+confirmation-partly-canceled = Réservation partiellement annulée : { $title }
 confirmation-new-time = Nouvelle date et heure : { $when }
 confirmation-help-wrong-email = Vous avez commandé sans compte avec une mauvaise adresse e-mail ? Dans l’heure qui suit la commande, ouvrez la réservation depuis [Mes réservations] dans le navigateur utilisé pour l’achat, et corrigez-la. Passé ce délai, écrivez-nous.

@@ -16,3 +16,6 @@ purchase-elsewhere = Dans l’ancienne billetterie
 purchase-net-paid = Total payé
 purchase-unpaid = Reste à payer
 purchase-owed = Reste à rembourser
+purchase-invoice-reduced = Déduit de la facture
+purchase-original-order = Commande initiale
+purchase-adjustment = Autres ajustements

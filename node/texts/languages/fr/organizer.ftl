@@ -2,6 +2,9 @@ org-organize = Tableau de bord
 org-seats = Places
 org-tickets-word = Billets
 org-prices = Prix
+org-by-now-conflict = Modifié entre-temps. Enregistrez à nouveau pour le remplacer par votre saisie.
+org-by-now = Valeur actuelle : { $value }
+org-by-now-nothing = Valeur actuelle : vide
 org-purchase-dates = { $count ->
     [one] { $count } date
    *[other] { $count } dates

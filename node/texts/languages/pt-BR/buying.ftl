@@ -80,6 +80,7 @@ payment-takes-long = Seu pagamento está demorando mais que o esperado
 payment-takes-long-words = Sua reserva expirou. Se o pagamento for aprovado, você recebe os mesmos ingressos, caso ainda estejam disponíveis, ou um reembolso automático.
 payment-declined = O pagamento não foi aprovado
 payment-declined-words = { $said } Nada foi cobrado.
+payment-reordered-words = Nada foi cobrado nesta tentativa. Os mesmos ingressos foram pedidos de novo depois.
 pay-again = Tentar pagar de novo
 paid-too-late = Seus ingressos foram vendidos antes de o pagamento chegar
 paid-too-late-words = Você receberá o reembolso integral na forma de pagamento original.

@@ -1,5 +1,6 @@
 checkout-update = Atualizar total
 checkout-review = Suas alterações foram salvas, e nada foi cobrado. Confira o total e confirme o pedido de novo.
+checkout-choices-lost = Um cupom, uma doação ou um adicional que você escolheu antes não está disponível com estes ingressos. Confira seu pedido antes de pagar.
 checkout-below-minimum = O valor mínimo para pagar online é { $amount }. Nada foi cobrado. Adicione um ingresso ou um extra, ou compre na bilheteria.
 checkout-have-code = Tem um cupom?
 checkout-code = Cupom

@@ -19,6 +19,6 @@ confirmation-forget = Esquecer estes pedidos neste dispositivo
 confirmation-booking-missing = Está faltando um pedido?
 confirmation-receipt = Resumo do pedido
 confirmation-receipt-pdf = Obter recibo ou fatura em PDF
-confirmation-booking-updated = Pedido atualizado: { $title }
+confirmation-partly-canceled = Pedido cancelado em parte: { $title }
 confirmation-new-time = Nova data e horário: { $when }
 confirmation-help-wrong-email = Digitou o e-mail errado ao comprar sem conta? Até uma hora após a compra, abra o pedido em [Meus pedidos], no navegador que usou, e corrija-o. Depois disso, escreva para nós.

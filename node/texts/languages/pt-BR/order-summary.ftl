@@ -17,3 +17,6 @@ purchase-elsewhere = Na loja de ingressos anterior
 purchase-net-paid = Total pago
 purchase-unpaid = Falta pagar
 purchase-owed = Falta reembolsar
+purchase-invoice-reduced = Descontado da fatura
+purchase-original-order = Pedido original
+purchase-adjustment = Outros ajustes

@@ -2,6 +2,9 @@ org-organize = Painel
 org-seats = Assentos
 org-tickets-word = Ingressos
 org-prices = Preços
+org-by-now-conflict = Alterado nesse meio-tempo. Salve novamente para substituir pelo que você digitou.
+org-by-now = Valor atual: { $value }
+org-by-now-nothing = Valor atual: vazio
 org-purchase-dates = { $count ->
     [one] { $count } data
    *[other] { $count } datas

@@ -1,8 +1,8 @@
-//! The e-mail with the payment link of a phone order.
+//! The e-mails of a phone order: its payment link, and the notice that its performance was canceled.
 
 use marquee_http::App;
 use marquee_ledger::catalog::terms::PerformanceStatus;
-use marquee_ledger::{Hold, HoldId};
+use marquee_ledger::{Hold, HoldId, PerformanceId};
 use marquee_services::box_office::queries::phone_orders::PhoneOrderQuery;
 use marquee_services::problem::Problem;
 use marquee_state::accounts::EmailAddress;
@@ -15,6 +15,7 @@ use crate::catalog::start_text::format_start;
 use crate::messaging::email_branding::EmailBranding;
 use crate::messaging::email_dates::{DateBlock, EmailDates, count_seats};
 use crate::messaging::emails::EmailContent;
+use crate::messaging::optional_emails::compose_cancellation;
 
 /// Returns `None` if the reservation can no longer be paid, or if its link now belongs to another recipient.
 pub(crate) async fn compose_payment_link(
@@ -78,4 +79,16 @@ pub(crate) async fn compose_payment_link(
         ..EmailContent::with_title(texts, texts.with("email-payment-link", "title", &title))
     };
     Ok(Some(content))
+}
+
+/// Notifies the recipient of a payment link that its performance was canceled.
+pub(crate) fn compose_canceled_reservation(
+    app: &App,
+    texts: Texts,
+    id: PerformanceId,
+) -> Result<EmailContent, Problem> {
+    let mut content = compose_cancellation(app, texts, id)?;
+    content.paragraphs.insert(0, texts.t("email-reservation-canceled-words").into_owned());
+    content.foot = texts.t("email-payment-link-foot").into_owned();
+    Ok(content)
 }

@@ -43,6 +43,12 @@ pub fn format_line_item(texts: Texts, hall: &HallMap, sale: &TermsOfSale, priced
     }
 }
 
+/// Adds a ticket's attendee to its `label`. Nothing else tells two standing tickets of one type apart.
+#[must_use]
+pub fn with_attendee(label: &str, attendee: Option<&str>) -> String {
+    attendee.map_or_else(|| label.to_owned(), |attendee| format!("{label} · {attendee}"))
+}
+
 /// Returns the warning for the tickets and e-mails of an order that going live will delete. Imported orders stay.
 #[must_use]
 pub(crate) fn test_sale_notice(app: &marquee_http::App, texts: Texts, order: &Order) -> Option<String> {

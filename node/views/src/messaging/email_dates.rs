@@ -42,7 +42,7 @@ pub(crate) enum DatesPurpose {
     Visit,
     /// The list identifies the tickets of a change.
     Change,
-    /// Tickets were canceled, so any seats are those that are left.
+    /// Tickets were canceled. The list names them, and those that are left.
     Cancellation,
 }
 
@@ -161,29 +161,28 @@ fn describe_seats(
     purpose: DatesPurpose,
 ) -> Vec<String> {
     let canceled = item.order.tickets.len().saturating_sub(item.order.exchanged_ticket_count());
+    let canceled_seats =
+        if purpose == DatesPurpose::Cancellation { count_seats(&item.canceled_seats) } else { Vec::new() };
     if purpose == DatesPurpose::Cancellation && item.state == ItemState::Exchanged && canceled > 0 {
         // The exchanged tickets were replaced, so the cancellation is not about them.
-        return vec![format!(
-            "{} · {}",
-            texts.count("summary-tickets", canceled),
-            texts.t("order-cancelled")
-        )];
+        let state = format!("{} · {}", texts.count("summary-tickets", canceled), texts.t("order-cancelled"));
+        return std::iter::once(state).chain(canceled_seats).collect();
     }
     if item.seats.is_empty() {
         let quantity = item.quantity_text(texts);
         let has_ended_early = item.state.has_ended() && item.state != ItemState::Past;
-        return vec![if has_ended_early {
-            format!("{quantity} · {}", item.state_text(texts))
-        } else {
-            quantity
-        }];
+        let state =
+            if has_ended_early { format!("{quantity} · {}", item.state_text(texts)) } else { quantity };
+        return std::iter::once(state).chain(canceled_seats).collect();
     }
     let seats = count_seats(&item.seats);
     match shared {
         Some(shared) if item.seats == shared => Vec::new(),
         Some(_other) => std::iter::once(texts.t("email-seats-on-date").into_owned()).chain(seats).collect(),
         None if purpose == DatesPurpose::Cancellation => {
-            vec![texts.with("letter-kept", "places", seats.join("; "))]
+            let lists = [("email-canceled-seats", canceled_seats), ("letter-kept", seats)].into_iter();
+            let lists = lists.filter(|(_key, seats)| !seats.is_empty());
+            lists.map(|(key, seats)| texts.with(key, "places", seats.join("; "))).collect()
         }
         None => seats,
     }

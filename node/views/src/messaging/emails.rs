@@ -35,7 +35,7 @@ use marquee_state::partition::Partition;
 use marquee_state::support::Author;
 use marquee_texts::Texts;
 
-use crate::box_office::payment_link::compose_payment_link;
+use crate::box_office::payment_link::{compose_canceled_reservation, compose_payment_link};
 use crate::customers::emails::compose_email_confirmation;
 use crate::messaging::email_branding::EmailBranding;
 use crate::messaging::email_dates::{EmailDates, format_date, format_item};
@@ -231,6 +231,9 @@ impl MessageComposer {
         let texts = Texts::for_tag(&draft.language);
         let content = match &draft.about {
             DirectSubject::PaymentLink(id) => compose_payment_link(&self.0, texts, *id, &draft.to).await?,
+            DirectSubject::ReservationCanceled(id) => {
+                Some(compose_canceled_reservation(&self.0, texts, *id)?)
+            }
             DirectSubject::RenewalInvitation(package, id) | DirectSubject::RenewalReminder(package, id) => {
                 Box::pin(compose_renewal(&self.0, texts, draft, *package, *id)).await?
             }

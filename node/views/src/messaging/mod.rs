@@ -6,6 +6,6 @@ pub mod email_dates;
 pub mod emails;
 pub(crate) mod labels;
 pub mod notification_text;
-mod optional_emails;
+pub(crate) mod optional_emails;
 pub mod preferences;
 mod sms_and_push;

@@ -225,22 +225,8 @@ impl MessageComposer {
         texts: Texts,
         id: PerformanceId,
     ) -> Result<EmailContent, Problem> {
-        let showing = self.0.selling.performance_details(id);
-        let showing = showing
-            .filter(|showing| showing.performance.status == PerformanceStatus::Cancelled)
-            .ok_or_else(|| Problem::not_found("performance"))?;
-        let starts = format_start(texts, showing.performance.schedule.starts_at_ms, &showing.zone, 0).text;
-        let reason = Some(&showing.performance.cancelled_because).filter(|reason| !reason.is_empty());
-        Ok(EmailContent {
-            paragraphs: reason
-                .into_iter()
-                .map(|reason| texts.with("letter-off-words", "reason", reason))
-                .collect(),
-            facts: vec![starts.into(), format_venue(&showing).into()],
-            branding: Some(EmailBranding::for_seller(&self.0, texts, &showing, None)),
-            foot: texts.t("letter-waitlist-cancelled-foot").into_owned(),
-            ..EmailContent::with_title(texts, texts.with("letter-off", "title", &showing.event.facts.title))
-        })
+        let foot = texts.t("letter-waitlist-cancelled-foot").into_owned();
+        Ok(EmailContent { foot, ..compose_cancellation(&self.0, texts, id)? })
     }
 
     /// Loads the performance and seats of a ticket holder. Returns `None` if the recipient holds or, with
@@ -326,4 +312,27 @@ impl AttendanceDetails {
             ..EmailContent::with_title(texts, title)
         }
     }
+}
+
+/// Announces a canceled performance to a person without tickets. Fails until this node's catalog has the cancellation.
+pub(crate) fn compose_cancellation(
+    app: &App,
+    texts: Texts,
+    id: PerformanceId,
+) -> Result<EmailContent, Problem> {
+    let showing = app.selling.performance_details(id);
+    let showing = showing
+        .filter(|showing| showing.performance.status == PerformanceStatus::Cancelled)
+        .ok_or_else(|| Problem::not_found("performance"))?;
+    let starts = format_start(texts, showing.performance.schedule.starts_at_ms, &showing.zone, 0).text;
+    let reason = Some(&showing.performance.cancelled_because).filter(|reason| !reason.is_empty());
+    Ok(EmailContent {
+        paragraphs: reason
+            .into_iter()
+            .map(|reason| texts.with("letter-off-words", "reason", reason))
+            .collect(),
+        facts: vec![starts.into(), format_venue(&showing).into()],
+        branding: Some(EmailBranding::for_seller(app, texts, &showing, None)),
+        ..EmailContent::with_title(texts, texts.with("letter-off", "title", &showing.event.facts.title))
+    })
 }

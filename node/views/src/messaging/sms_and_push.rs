@@ -19,6 +19,14 @@ use crate::messaging::notification_text::{RenderedNotification, render_notificat
 const BRAND_CHARS_MAX: usize = 30;
 const TITLE_CHARS_MAX: usize = 80;
 const TEXT_CHARS_MAX: usize = 140;
+/// Typographic punctuation, and its replacement in the SMS alphabet.
+const PUNCTUATION: [(&[char], &str); 5] = [
+    (&['‘', '’', '‚', '‹', '›'], "'"),
+    (&['“', '”', '„', '«', '»'], "\""),
+    (&['\u{2010}', '\u{2011}', '–', '—', '−', '·', '•'], "-"),
+    (&['…'], "..."),
+    (&['×'], "x"),
+];
 
 impl SmsPushComposer for MessageComposer {
     fn daily_sms_budget(&self) -> u32 {
@@ -121,14 +129,19 @@ impl MessageComposer {
     }
 }
 
-/// Truncates a text with `...` and replaces Unicode spaces with ASCII ones. A single character outside the
-/// SMS alphabet, such as `…`, more than doubles the cost of a message.
+/// Truncates a text with `...` and replaces Unicode spaces and punctuation with ASCII. A single character outside
+/// the SMS alphabet, such as `…`, more than doubles the cost of a message.
 fn truncate_for_sms(text: &str, chars_max: usize) -> String {
-    let plain = text.chars().map(|sign| if sign.is_whitespace() && sign != '\n' { ' ' } else { sign });
-    if plain.clone().count() <= chars_max {
-        return plain.collect();
+    // French puts no-break spaces inside its quotation marks.
+    let text = text.replace("«\u{a0}", "«").replace("\u{a0}»", "»");
+    let mut plain = text.replace(|sign: char| sign.is_whitespace() && sign != '\n', " ");
+    for (signs, replacement) in PUNCTUATION {
+        plain = plain.replace(signs, replacement);
     }
-    plain.take(chars_max - 3).chain("...".chars()).collect()
+    if plain.chars().count() <= chars_max {
+        return plain;
+    }
+    plain.chars().take(chars_max - 3).chain("...".chars()).collect()
 }
 
 #[cfg(test)]
@@ -139,5 +152,12 @@ mod tests {
     fn long_text_is_truncated_at_a_character_boundary() {
         assert_eq!(truncate_for_sms("7:30\u{202f}PM", 7), "7:30 PM");
         assert_eq!(truncate_for_sms("東京フィルハーモニー", 7), "東京フィ...");
+    }
+
+    #[test]
+    fn punctuation_is_replaced_before_the_text_is_measured() {
+        let text = "L’été\u{a0}: «\u{a0}Hamlet\u{a0}» – 2 × „Loge“ · fin…";
+        assert_eq!(truncate_for_sms(text, 80), "L'été : \"Hamlet\" - 2 x \"Loge\" - fin...");
+        assert_eq!(truncate_for_sms("Hamlet…", 7), "Haml...");
     }
 }

@@ -100,7 +100,7 @@ impl OrderEmailContext<'_> {
         let is_reminder = self.app.now_ms().saturating_sub(order.placed_at_ms) > FIRST_REQUEST_MS
             || order.invoice_payments() > 0;
         let key = if is_partial_return {
-            "confirmation-booking-updated"
+            "confirmation-partly-canceled"
         } else if notice == OrderNotice::PaymentDue && is_reminder {
             "email-payment-reminder"
         } else {

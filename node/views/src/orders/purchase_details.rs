@@ -21,7 +21,7 @@ use marquee_state::partition::Partition;
 use marquee_texts::{FormattedTime, Texts};
 
 use super::purchase_summary::PurchaseSummary;
-use crate::catalog::display_text::{format_seat_with_kind, title_with_formats};
+use crate::catalog::display_text::{format_seat_with_kind, title_with_formats, with_attendee};
 use crate::catalog::start_text::format_start;
 use crate::packages::pass_wording::pass_key;
 
@@ -55,6 +55,8 @@ pub struct PurchaseItem {
     pub date: Option<ItemDate>,
     /// The seat or area of each valid ticket. Empty for an undated item.
     pub seats: Vec<String>,
+    /// The tickets that were canceled and not exchanged. Only an e-mail to the buyer fills it in.
+    pub(crate) canceled_seats: Vec<String>,
     /// The number of tickets or cards that are not canceled, or the original number if all are.
     pub quantity: usize,
     /// The catalog's records. Take the start from `date`, because an undated item has a placeholder here.
@@ -320,6 +322,16 @@ impl PurchaseItem {
         }
     }
 
+    /// Returns the [seats](Self::seats), each with its attendee. It must run on a replica of the purchase's venue.
+    ///
+    /// # Errors
+    /// If storage fails.
+    pub fn named_seats(&self, app: &App) -> Result<Vec<String>, Problem> {
+        let attendees = RemoteRecords::none().attendees(&app.selling, &self.order)?;
+        let seats = self.order.valid_tickets().zip(&self.seats);
+        Ok(seats.map(|((index, _ticket), seat)| with_attendee(seat, attendees.get(index))).collect())
+    }
+
     /// Returns the number of tickets or cards in words.
     #[must_use]
     pub fn quantity_text(&self, texts: Texts) -> String {
@@ -375,6 +387,7 @@ impl PurchaseItem {
             title: title_with_formats(texts, &performance),
             date,
             seats,
+            canceled_seats: Vec::new(),
             quantity: OrderView::new(&order).ticket_count,
             performance,
             attendees: Attendees::default(),

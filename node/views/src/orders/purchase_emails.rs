@@ -7,24 +7,27 @@ use marquee_cluster::replica::Failure;
 use marquee_http::credentials::guest_tokens;
 use marquee_ledger::change::OrderNotice;
 use marquee_ledger::money::{Item, PurchaseState};
+use marquee_ledger::orders::order::{Ticket, TicketStatus};
 use marquee_ledger::refunds::remaining_dates::PurchaseCancellation;
 use marquee_ledger::{Order, OrderId, PerformanceId};
 use marquee_mail::Attachment;
 use marquee_services::messaging::notice_scope::{concerned_orders, refunds_paid_together};
 use marquee_services::orders::permissions::OrderRole;
 use marquee_services::problem::Problem;
+use marquee_services::refunds::shared_extras::is_last_cancellation;
 use marquee_state::accounts::EmailAddress;
 use marquee_state::messages::{Message, has_email};
 use marquee_texts::Texts;
 
 use super::order_emails::{OrderEmailContext, has_blocked_tickets, is_outdated};
+use crate::catalog::display_text::{format_seat_with_kind, with_attendee};
 use crate::checkout::links::selection_path;
 use crate::gift_cards::refund_text::possible_card_refund;
 use crate::gift_cards::sold_cards::render_sold_cards;
 use crate::messaging::email_branding::EmailBranding;
 use crate::messaging::emails::{EmailContent, MessageComposer, buyer_credentials, ticket_attachments};
 use crate::orders::donations::donation_line;
-use crate::orders::purchase_details::{ItemState, PurchaseDetails};
+use crate::orders::purchase_details::{ItemState, PurchaseDetails, PurchaseItem};
 use crate::refunds::split_refunds::{add_other_refunds, is_stated_elsewhere};
 use crate::refunds::summed_refunds::{
     describe_exchange_refunds, describe_refunds, describe_remaining_dates, repeats_exchange,
@@ -148,15 +151,31 @@ impl MessageComposer {
         let mut about = PurchaseDetails::new(&self.0, texts, concerned)?;
         about.fetch_attendees(&self.0).await?;
         for item in &mut about.items {
-            for ((index, ticket), seat) in item.order.valid_tickets().zip(&mut item.seats) {
-                if ticket.transferred.is_some() {
-                    *seat = texts.with("email-seat-transferred", "seat", &*seat);
-                } else if let Some(attendee) = item.attendees.get(index) {
-                    *seat = format!("{seat} · {attendee}");
-                }
-            }
+            self.name_seats(texts, item)?;
         }
         Ok(Some(PurchaseNotice { notice, order, purchase, about, state, cancellation }))
+    }
+
+    /// Lists an item's valid and canceled tickets as the buyer knows them.
+    fn name_seats(&self, texts: Texts, item: &mut PurchaseItem) -> Result<(), Problem> {
+        if item.date.is_none() {
+            return Ok(());
+        }
+        let hall = self.0.selling.seat_map(&item.performance.performance)?;
+        let label = |(index, ticket): (usize, &Ticket)| {
+            let seat = format_seat_with_kind(texts, &hall, ticket.place.place);
+            if ticket.transferred.is_some() {
+                texts.with("email-seat-transferred", "seat", seat)
+            } else {
+                with_attendee(&seat, item.attendees.get(index))
+            }
+        };
+        let canceled = item.order.tickets.iter().enumerate().filter(|(index, ticket)| {
+            ticket.status == TicketStatus::Cancelled && item.order.exchanged_for(*index).is_none()
+        });
+        item.canceled_seats = canceled.map(label).collect();
+        item.seats = item.order.valid_tickets().map(label).collect();
+        Ok(())
     }
 
     /// Returns the orders that the recipient's oldest link to `order` opens, oldest first.
@@ -269,8 +288,13 @@ impl MessageComposer {
         let dated: Vec<Order> = dated.map(|item| item.order.clone()).collect();
         let mut attachments = Vec::new();
         if let Some(pdf) = render_orders_on_local_paper(&self.0, &dated, None, &buyer, texts).await? {
-            let calendar =
-                render_orders_calendar(&self.0, &dated, &self.0.shop_url(), |other| self.booking_url(other))?;
+            let calendar = render_orders_calendar(
+                &self.0,
+                &dated,
+                loaded.purchase.number(),
+                &self.0.shop_url(),
+                |other| self.booking_url(other),
+            )?;
             attachments = ticket_attachments(texts, pdf, calendar);
             if delivers {
                 content.tickets = self.embedded_tickets(texts, about, &buyer, None).await?;
@@ -327,8 +351,9 @@ impl PurchaseNotice {
     /// States that a cancellation has refunded the donation, for which the buyer may hold a tax statement.
     fn describe_donation_refund(&self, texts: Texts) -> Option<String> {
         let state = self.state.as_ref()?;
+        // Several e-mails of a purchase may be composed after its last ticket has ended.
         let is_cancellation =
-            matches!(self.notice, OrderNotice::Cancelled { .. }) || self.cancellation.is_some();
+            self.cancellation.is_some() || is_last_cancellation(&self.order, self.notice, &state.orders);
         let has_tickets = state.orders.iter().any(|order| order.valid_tickets().next().is_some());
         if !is_cancellation || has_tickets || state.orders.iter().all(|order| order.refunds.is_empty()) {
             return None;
@@ -338,7 +363,7 @@ impl PurchaseNotice {
             state.orders.iter().rev().find_map(|order| Some((order, donation_line(order)?)))?;
         self.purchase.item(donor.id)?;
         let line = state.purchase.account(donor.id)?.lines.iter().find(|line| line.item == Item::Donation)?;
-        let amount = line.price.gross() - line.open().gross();
+        let amount = line.price.gross() - line.open().gross() - line.refunded_separately;
         (amount > 0 && line.charged_back.is_none()).then(|| {
             let amount = texts.money(amount, donor.currency);
             texts.with2("email-donation-refunded", "name", &ordered.name, "amount", amount)

@@ -30,6 +30,9 @@ pub struct PurchaseSummary {
     pub payments: Vec<PurchaseAmount>,
     /// The sum of the payments, followed by the amounts that either side still owes.
     pub totals: Vec<PurchaseAmount>,
+    /// The sum of the payments once both sides have paid what they owe, in minor units.
+    #[serde(skip)]
+    pub final_amount: i64,
 }
 
 /// A booking of a purchase with its valid tickets.
@@ -87,7 +90,8 @@ impl PurchaseSummary {
             amount: texts.money(amount, viewed.currency),
             card: None,
         };
-        let mut summary = Self { bookings: Vec::new(), payments: Vec::new(), totals: Vec::new() };
+        let mut summary =
+            Self { bookings: Vec::new(), payments: Vec::new(), totals: Vec::new(), final_amount: 0 };
         for order in orders {
             if orders.len() > 1 && order.valid_tickets().next().is_some() {
                 summary.bookings.extend(CurrentBooking::new(app, texts, order)?);
@@ -125,6 +129,7 @@ impl PurchaseSummary {
         summary.totals.push(row("purchase-net-paid", String::new(), paid));
         let unpaid: i64 = orders.iter().map(Order::open_amount).sum();
         let owed: i64 = orders.iter().map(|order| -order.balance(PostingAccount::Owed)).sum();
+        summary.final_amount = paid + unpaid.max(0) - owed.max(0);
         for (key, amount) in [("purchase-unpaid", unpaid), ("purchase-owed", owed)] {
             if amount > 0 {
                 summary.totals.push(row(key, String::new(), amount));

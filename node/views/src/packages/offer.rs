@@ -6,6 +6,7 @@ use marquee_http::App;
 use marquee_ledger::command::SeatOrArea;
 use marquee_ledger::packages::{PackageOffer, Renewal, RenewalStatus};
 use marquee_ledger::pricing::{FeeScope, SaleKind};
+use marquee_services::packages::RenewalPrices;
 use marquee_services::problem::Problem;
 use marquee_services::sales::PerformanceDetails;
 use marquee_texts::Texts;
@@ -107,6 +108,14 @@ impl RenewalOffer {
     pub fn is_open(&self, app: &App) -> bool {
         self.renewal.status == RenewalStatus::Open
             && self.package.offer.package.accepts_renewals(app.now_ms())
+    }
+
+    /// Returns whether some seat could not be kept, or has no price.
+    ///
+    /// # Errors
+    /// If the seat map cannot be read.
+    pub fn has_conflicts(&self, app: &App) -> Result<bool, Problem> {
+        Ok(RenewalPrices::load(&app.selling, &self.package.offer)?.has_conflicts(&self.renewal))
     }
 
     /// Returns the sentence that states the deadline.

@@ -4,6 +4,7 @@ use marquee_ledger::command::SeatOrArea;
 use marquee_ledger::packages::{Renewal, RenewalStatus};
 use marquee_ledger::{OrderId, PackageId, RenewalId};
 use marquee_services::catalog::hall::SeatIdPrefix;
+use marquee_services::packages::RenewalPrices;
 use serde::Serialize;
 use utoipa::ToSchema;
 
@@ -29,7 +30,7 @@ pub struct RenewalBody {
     seats: Vec<String>,
     /// `open`, `renewed` or `released`.
     status: &'static str,
-    /// Whether a seat could not be kept at every performance.
+    /// Whether a seat could not be kept at every performance. The seller's list also counts a seat without a price.
     has_conflicts: bool,
     /// The first booking of the new subscription.
     #[schema(value_type = Option<String>)]
@@ -56,5 +57,11 @@ impl RenewalBody {
             email: renewal.buyer.email,
             contact: renewal.contact.into(),
         }
+    }
+
+    /// Like [`new`](Self::new), but a seat without a price is a conflict too.
+    pub fn with_prices(renewal: Renewal, prefix: Option<SeatIdPrefix>, prices: &RenewalPrices) -> Self {
+        let has_conflicts = prices.has_conflicts(&renewal);
+        Self { has_conflicts, ..Self::new(renewal, prefix) }
     }
 }

@@ -50,7 +50,7 @@ pub(crate) async fn compose_renewal(
         _other => texts.t("email-greeting-unnamed").into_owned(),
     };
     let mut paragraphs = vec![greeting, offer.deadline(texts)];
-    paragraphs.extend(offer.renewal.has_conflicts().then(|| texts.t("renewal-conflict").into_owned()));
+    paragraphs.extend(offer.has_conflicts(app)?.then(|| texts.t("renewal-conflict").into_owned()));
     let mut branding = EmailBranding::for_seller(app, texts, &offer.package.dates[0], None);
     branding.test_notice = app.is_test_mode().then(|| texts.t("test-mode-sale").into_owned());
     let url = format!("{}{}", app.shop_url(), renewal_path(&offer.renewal));

@@ -17,6 +17,13 @@ pub const fn has_failed_payment(order: &Order) -> bool {
     )
 }
 
+/// Returns whether the order only records a failed attempt to pay, which a buyer's lists omit. A missed bank transfer is
+/// listed, because the buyer has its payment instructions and may have paid.
+#[must_use]
+pub fn is_failed_attempt(order: &Order) -> bool {
+    has_failed_payment(order) && !order.is_paid_by_transfer()
+}
+
 /// States why a payment failed, and what the buyer can do about it.
 pub fn describe_payment_failure(texts: Texts, payment: &PaymentStatus) -> Cow<'static, str> {
     let code = if let PaymentStatus::Declined { code, .. } = payment { code.as_str() } else { "" };
@@ -50,10 +57,13 @@ fn text_key(code: &str) -> &'static str {
             "payment-failure-abandoned"
         }
         "action_not_supported"
+        | "card_not_supported"
+        | "currency_not_supported"
         | "invalid_card_type"
         | "payment_method_unactivated"
         | "three_d_secure_authentication_not_supported" => "payment-failure-method",
         "gateway_unreachable"
+        | "issuer_not_available"
         | "payment_method_not_available"
         | "payment_method_provider_timeout"
         | "processing_error" => "payment-failure-temporary",
@@ -79,6 +89,7 @@ mod tests {
             (Language::Spanish, "expired_card", "La tarjeta ha caducado."),
             (Language::English, "incorrect_cvc", "security code"),
             (Language::English, "payment_intent_authentication_failure", "Your bank could not confirm"),
+            (Language::English, "card_not_supported", "cannot be used here"),
             (Language::English, "canceled", "was not completed"),
             (Language::English, "a_future_code", "could not be processed"),
         ] {

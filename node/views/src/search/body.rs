@@ -67,6 +67,9 @@ pub struct ConditionsBody {
     /// The start times from the text or the parameter, in the parameter's format.
     #[schema(example = "21:00-05:59")]
     pub time_of_day: Option<String>,
+    /// The accessibility features that the text asks for, in the format of the `accessibility` parameter.
+    #[schema(example = "wheelchair")]
+    pub accessibility: Option<String>,
     /// Whether the text excludes sold-out performances.
     pub available: bool,
     /// Whether the text has "near me" although the caller's location is unknown. The results are then from anywhere, so
@@ -297,6 +300,7 @@ impl ConditionsBody {
         Self {
             audience: conditions.audience.map(|audience| audience.to_string()),
             time_of_day: conditions.time_of_day.map(|times| times.to_string()),
+            accessibility: super::params::format_accessibility(conditions.accessibility),
             available: conditions.only_available,
             needs_location: conditions.needs_location,
             dropped,

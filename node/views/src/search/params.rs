@@ -10,8 +10,8 @@ use marquee_search::places::{
     Country, LocalitySource, PlaceResolver, Point, ResolvedPlace, VenueLocations as _,
 };
 use marquee_search::query::{
-    Audience, ExtractedPlace, LocationConstraint, Money, PAGE_SIZE_MAX, Query, RADIUS_KM_DEFAULT, Sort,
-    TimeOfDay, parse_amount,
+    Audience, ExtractedPlace, LocationConstraint, Money, PAGE_SIZE_MAX, Query, QueryLanguage,
+    RADIUS_KM_DEFAULT, Sort, TimeOfDay, parse_amount,
 };
 use marquee_services::problem::Problem;
 use marquee_services::reports::params::{invalid_param, non_empty_param};
@@ -140,6 +140,7 @@ pub struct SearchRequest {
     time_of_day: Option<TimeOfDay>,
     is_location_guessed: bool,
     uses_prices_left: bool,
+    language: Option<QueryLanguage>,
 }
 
 impl From<SearchRequest> for Search {
@@ -150,6 +151,7 @@ impl From<SearchRequest> for Search {
             .for_audience(request.audience)
             .with_guessed_location(request.is_location_guessed)
             .with_prices_left(request.uses_prices_left)
+            .in_language(request.language)
     }
 }
 
@@ -229,6 +231,7 @@ impl SearchRequest {
             time_of_day: None,
             is_location_guessed: place.is_none() && !location.is_own,
             uses_prices_left: false,
+            language: None,
         })
     }
 
@@ -251,10 +254,17 @@ impl SearchRequest {
         Ok(self)
     }
 
-    /// Applies a maximum price to the tickets that are left, as pages do.
+    /// Applies a maximum price and the order by price to the tickets that are left, as pages do.
     #[must_use]
     pub const fn with_prices_left(mut self) -> Self {
         self.uses_prices_left = true;
+        self
+    }
+
+    /// Reads the text in the language with this BCP 47 tag, unless its words show another.
+    #[must_use]
+    pub fn in_language(mut self, tag: &str) -> Self {
+        self.language = QueryLanguage::from_tag(tag);
         self
     }
 
@@ -335,6 +345,15 @@ fn parse_accessibility(word: &str) -> Result<Accessibility, Problem> {
         invalid_param("accessibility", &format!("use a comma-separated list of: wheelchair {words}"))
     })?;
     Ok(accessibility_flag_for(aid))
+}
+
+/// Formats features like the `accessibility` parameter. Returns `None` for the empty set.
+pub(super) fn format_accessibility(features: Accessibility) -> Option<String> {
+    let wheelchair = features.has(Accessibility::WHEELCHAIR).then_some("wheelchair");
+    let aids =
+        Aid::ALL.iter().filter(|aid| features.has(accessibility_flag_for(**aid))).map(|aid| aid.word());
+    let words: Vec<&str> = wheelchair.into_iter().chain(aids).collect();
+    (!words.is_empty()).then(|| words.join(","))
 }
 
 fn parse_bool(parameter: &str, text: &Option<String>) -> Result<bool, Problem> {

@@ -5,6 +5,7 @@ use marquee_formats::calendar;
 use marquee_http::App;
 use marquee_ledger::orders::order::{Ticket, TicketStatus};
 use marquee_ledger::{BookingNumber, Order};
+use marquee_services::orders::remote_records::RemoteRecords;
 use marquee_services::organizations::branding::Branding;
 use marquee_services::problem::Problem;
 use marquee_texts::{Language, Texts};
@@ -22,18 +23,33 @@ pub fn render_calendar_entry<'t>(
     (id, page): (String, String),
     front: &str,
 ) -> Result<String, Problem> {
-    Ok(build_calendar(app, order, valid, (id, page), front)?.to_string())
+    let reference = if id == order.id.to_string() {
+        format!("Booking {}", RemoteRecords::none().booking_number(&app.selling, order)?)
+    } else {
+        format!("Ticket {id}")
+    };
+    Ok(build_calendar(app, order, valid, (id, page), &reference, front)?.to_string())
 }
 
-/// Builds the iCalendar text with an entry for each order. `page` returns the URL of a booking.
+/// Builds the iCalendar text with an entry for each order of the purchase with this `number`. `page` returns the URL of a
+/// booking.
 pub fn render_orders_calendar(
     app: &App,
     orders: &[Order],
+    number: BookingNumber,
     front: &str,
     page: impl Fn(&Order) -> String,
 ) -> Result<String, Problem> {
+    let reference = format!("Booking {number}");
     let mut calendars = orders.iter().map(|order| {
-        build_calendar(app, order, order.valid_tickets(), (order.id.to_string(), page(order)), front)
+        build_calendar(
+            app,
+            order,
+            order.valid_tickets(),
+            (order.id.to_string(), page(order)),
+            &reference,
+            front,
+        )
     });
     let mut document = calendars.next().ok_or_else(|| Problem::not_found("ticket"))??;
     for other in calendars {
@@ -47,6 +63,7 @@ fn build_calendar<'t>(
     order: &Order,
     valid: impl IntoIterator<Item = (usize, &'t Ticket)>,
     (id, page): (String, String),
+    reference: &str,
     front: &str,
 ) -> Result<Calendar, Problem> {
     let showing = app
@@ -73,12 +90,7 @@ fn build_calendar<'t>(
     if places.is_empty() {
         entry.status(EventStatus::Cancelled);
     }
-    let named = if id == order.id.to_string() {
-        format!("Booking {}", BookingNumber::from(order.id))
-    } else {
-        format!("Ticket {id}")
-    };
-    entry.description(&format!("{}\n{named}{organizer}", places.join("\n")));
+    entry.description(&format!("{}\n{reference}{organizer}", places.join("\n")));
     let mut document = calendar::new_calendar(&showing.event.facts.title);
     document.push(entry.done());
     Ok(document)

@@ -254,11 +254,13 @@ pub fn build_ticket_sheet(
     };
     let count = printed.len();
     let attendees = records.attendees(&app.selling, order)?;
+    let number = records.booking_number(&app.selling, order)?;
     let note = app.selling.visitor_note(showing.event.id).unwrap_or_default();
     let tickets = printed.into_iter().zip(1..).map(|((index, ticket, code), nth)| {
         let counted = texts.with2("ticket-counted", "nth", nth, "count", count);
         TicketPrintContext {
             order,
+            number,
             attendees: &attendees,
             showing: &showing,
             hall: &hall,
@@ -298,6 +300,7 @@ pub fn build_ticket_sheet(
 /// Data shared by all printed tickets of an order.
 struct TicketPrintContext<'b> {
     order: &'b Order,
+    number: BookingNumber,
     attendees: &'b Attendees,
     showing: &'b PerformanceDetails,
     hall: &'b HallMap,
@@ -318,7 +321,7 @@ impl TicketPrintContext<'_> {
         let words = format_line_item(*texts, self.hall, &self.showing.performance.sale, &ticket.place);
         // The booking number lets someone collect the whole booking at a till, so omit it from transferred
         // tickets.
-        let number = ticket.transferred.is_none().then(|| BookingNumber::from(order.id).to_string());
+        let number = ticket.transferred.is_none().then(|| self.number.to_string());
         // The price is the buyer's business, and a transferred ticket is often a gift.
         let price = ticket.transferred.is_none().then(|| texts.money(ticket.place.price, order.currency));
         let facts = [

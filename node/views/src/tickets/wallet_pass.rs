@@ -9,7 +9,7 @@ use marquee_http::App;
 use marquee_ledger::catalog::terms::PerformanceStatus;
 use marquee_ledger::command::SeatOrArea;
 use marquee_ledger::orders::order::TicketStatus;
-use marquee_ledger::{BookingNumber, Order, PerformanceId};
+use marquee_ledger::{Order, PerformanceId};
 use marquee_services::orders::remote_records::RemoteRecords;
 use marquee_services::organizations::branding::Branding;
 use marquee_services::sales::PerformanceDetails;
@@ -57,7 +57,7 @@ impl PassComposer for WalletPasses {
         } else {
             None
         };
-        let number = BookingNumber::from(order.id);
+        let number = records.booking_number(&self.0.selling, order)?;
         let order = series.as_ref().map_or(order, |series| &series.order);
         let ticket = id.ticket.index().and_then(|index| order.tickets.get(usize::from(index)));
         let Some((ticket, showing)) =

@@ -6,10 +6,10 @@ use jiff::civil::Date;
 use super::{DateParser, TimeRange, TranslatedChunks, month_from_word, parse_day_of_month};
 
 const RANGE_START_WORDS: &[&str] =
-    &["from", "between", "vom", "von", "zwischen", "zwischen dem", "del", "entre el"];
+    &["from", "between", "vom", "von", "zwischen", "zwischen dem", "de", "del", "entre el"];
 const RANGE_JOINING_WORDS: &[&str] = &["to", "through", "until", "bis", "bis zum", "al"];
 /// These form a range only after a word such as "between".
-const AND_WORDS: &[&str] = &["and", "und", "und dem", "y el"];
+const AND_WORDS: &[&str] = &["and", "und", "und dem", "y el", "a"];
 
 /// Names of the parts of a month, each with its first and last day.
 const MONTH_PARTS: [(&[&str], i8, i8); 3] = [

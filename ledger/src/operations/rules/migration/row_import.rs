@@ -174,6 +174,7 @@ impl LedgerEntry<'_> {
                 | OutboxTask::Notify { .. }
                 | OutboxTask::Announce { .. }
                 | OutboxTask::AnnounceVenueChange { .. }
+                | OutboxTask::NotifyReservations { .. }
                 | OutboxTask::ForgetRecipient { .. }
                 | OutboxTask::Report { .. } => {}
             }

@@ -11,6 +11,7 @@
 //! | Origin of a value | `with_source(text)` on a field or group | |
 //! | Dependence on another field | `shown_when("kind", &["movie"])` on a field or group | A hidden field is still submitted |
 //! | Warnings with a "Save anyway" checkbox | | Save only if [`FormState::confirm_warnings`] returns true |
+//! | Editing an object that has no version | [`FormState::for_edit`] | [`FormState::merged_with`] |
 //! | Single checkbox | [`Field::checkbox`] | [`FormValues::contains`] |
 //!
 //! `organizer/page.js` adds inputs and hides fields. Without JavaScript, a repeated field has spare inputs and all
@@ -26,6 +27,7 @@ use marquee_state::catalog::validation::{FieldFault, FieldFaults};
 use marquee_state::sanitize::strip_invisible;
 use serde::Deserialize;
 
+use super::edits::ORIGINAL;
 use super::form_json::JsonValueKind;
 use super::form_state::{FormState, Warnings};
 use crate::back_office::localizer::Localizer;
@@ -53,6 +55,13 @@ impl FormValues {
     /// Adds a value.
     pub(crate) fn push(&mut self, name: impl Into<String>, value: impl Into<String>) {
         self.0.push((name.into(), value.into()));
+    }
+
+    /// Adds a checkbox's value if it is checked, as a browser does.
+    pub(crate) fn push_checkbox(&mut self, name: &str, value: &str, is_checked: bool) {
+        if is_checked {
+            self.push(name, value);
+        }
     }
 
     /// Transforms the values of a field.
@@ -585,10 +594,16 @@ impl FormView {
             label: labels.get(name).cloned().unwrap_or_default(),
             detail: localizer.translate_error(detail),
         });
+        let mut faults: Vec<ErrorSummaryItem> = faults.collect();
+        let mut hidden = Vec::new();
+        if form_state.fields.contains(ORIGINAL) {
+            hidden.push((ORIGINAL.to_owned(), form_state.fields.get(ORIGINAL)));
+            faults.extend(summarize_conflicts(localizer, &groups));
+        }
         Self {
             action,
-            hidden: Vec::new(),
-            faults: faults.collect(),
+            hidden,
+            faults,
             warnings: form_state.warnings.clone(),
             groups,
             request: random_token(),
@@ -626,6 +641,24 @@ fn labels_by_field(groups: &[FieldGroup]) -> BTreeMap<String, String> {
         }
     }
     labels
+}
+
+fn summarize_conflicts(localizer: &Localizer, groups: &[FieldGroup]) -> Vec<ErrorSummaryItem> {
+    let summarize = |name: &str, label: &str, note: Option<&str>| {
+        note.map(|note| ErrorSummaryItem {
+            id: element_id(name),
+            label: label.to_owned(),
+            detail: format!("{} {note}", localizer.t("org-by-now-conflict")),
+        })
+    };
+    let mut items = Vec::new();
+    for field in groups.iter().flat_map(|group| &group.fields) {
+        items.extend(summarize(&field.name, &field.label, field.by_now.as_deref()));
+        for cell in field.grid.iter().flat_map(|grid| &grid.rows).flat_map(|row| &row.cells) {
+            items.extend(summarize(&cell.name, &cell.label, cell.by_now.as_deref()));
+        }
+    }
+    items
 }
 
 fn element_id(name: &str) -> String {

@@ -4,6 +4,8 @@
 //! `organizer/understood.js` re-requests the page as the user types, so the browser needs no parser of its
 //! own.
 
+use std::ops::RangeInclusive;
+
 use jiff::civil::{Date, DateTime, Time};
 use jiff::tz::TimeZone;
 use marquee_formats::datetime::{self, ParseDateTimeError};
@@ -41,6 +43,10 @@ fn describe_time_field(
     let day = |day: Date| {
         format_civil_time(localizer, day.into()).map_or_else(|| day.to_string(), |when| when.date)
     };
+    let days = |range: RangeInclusive<Date>| {
+        let (first, last) = range.into_inner();
+        if first == last { day(first) } else { format!("{} – {}", day(first), day(last)) }
+    };
     let time = |time: Time| {
         format_civil_time(localizer, time.on(2000, 1, 1)).map_or_else(|| time.to_string(), |when| when.time)
     };
@@ -49,7 +55,7 @@ fn describe_time_field(
         "on_sale_until" => datetime::parse_end_ms(text, zone).map(instant),
         "on_sale_from" => datetime::parse_instant_ms(text, zone).map(instant),
         "from" | "until" => join_parsed_items(vec![datetime::parse_date(text, None)], day),
-        "except" => join_parsed_items(datetime::parse_dates(text, None), day),
+        "except" | "except_ranges" => join_parsed_items(datetime::parse_date_ranges(text), days),
         "times" => join_parsed_items(datetime::parse_times(text), time),
         _other => return None,
     })

@@ -124,6 +124,7 @@ const MESSAGE_PATTERNS: &[(&str, &str, &[&str])] = &[
     ("must be at most *", "org-fault-at-most", &["most"]),
     ("must be a whole number", "org-fault-whole", &[]),
     ("must not be after the start", "org-fault-doors", &[]),
+    ("must differ from the current time", "org-fault-same-time", &[]),
     ("must be after the sale begins", "org-fault-sale-order", &[]),
     ("must be before the sale of the first performance ends", "org-fault-sale-order", &[]),
     ("must be within a day of the start", "org-fault-sale-late", &[]),
@@ -170,6 +171,8 @@ const MESSAGE_PATTERNS: &[(&str, &str, &[&str])] = &[
     ("* is not in the calendar", "org-fault-no-such-day", &["word"]),
     ("* falls on another day of the week", "org-fault-weekday", &["word"]),
     ("* reads as two times: write only the first", "org-fault-span", &["word"]),
+    ("* ends before it begins", "org-fault-backward-range", &["word"]),
+    ("* is not between the first and the last day", "org-fault-outside-period", &["word"]),
     ("* is a spreadsheet's number for a day: *", "org-fault-no-day", &["word"]),
     ("write at least one time, such as 19:30", "org-fault-no-times", &[]),
     ("choose at least one day of the week", "org-fault-no-weekday", &[]),
@@ -216,7 +219,8 @@ pub(crate) fn translate_error(texts: Texts, detail: &str) -> String {
             ([], _) => texts.t(key).into_owned(),
             ([name], [value, ..]) => texts.with(key, name, value),
             ([first, "when"], [one, time, ..]) => {
-                texts.with2(key, first, one, "when", format_local_time(texts, time))
+                let when = format_local_time(texts, time).unwrap_or_else(|| (*time).to_owned());
+                texts.with2(key, first, one, "when", when)
             }
             ([first, second], [one, two, ..]) => texts.with2(key, first, one, second, two),
             ([first, second, third], [one, two, three, ..]) => {
@@ -228,10 +232,12 @@ pub(crate) fn translate_error(texts: Texts, detail: &str) -> String {
     to_sentence(detail)
 }
 
-/// Rewrites a local time such as `2027-03-18 19:30` in the pages' format, always with its year.
-fn format_local_time(texts: Texts, time: &str) -> String {
-    parse_instant_ms(&time.replace(' ', "T"), &TimeZone::UTC)
-        .map_or_else(|_invalid| time.to_owned(), |at_ms| texts.format_time(at_ms, &TimeZone::UTC, 0).text)
+/// Rewrites a local time such as `2027-03-18 19:30 (America/Chicago)` in the pages' format, always with its year.
+fn format_local_time(texts: Texts, time: &str) -> Option<String> {
+    let (local, zone) = time.strip_suffix(')')?.split_once(" (")?;
+    let zone = TimeZone::get(zone).ok()?;
+    let at_ms = parse_instant_ms(&local.replace(' ', "T"), &zone).ok()?;
+    Some(texts.format_time(at_ms, &zone, 0).text)
 }
 
 /// Returns the text matched by each `*`, or `None` if the pattern does not match.
@@ -286,6 +292,14 @@ mod tests {
         }
         assert_ne!(reported_in(english), reported_in(german));
         assert_eq!(translate_error(german, "something else"), "Something else.");
+    }
+
+    #[test]
+    fn a_start_time_is_shown_in_its_venues_zone() {
+        let detail =
+            "must not exceed the 3 tickets that would be left for 2027-06-18 20:00 (America/Chicago)";
+        let shown = translate_error(Texts::for_language(Language::English), detail);
+        assert!(shown.contains("8:00 PM CDT"), "{shown}");
     }
 
     #[test]

@@ -203,7 +203,7 @@ impl PeriodSales {
         let amounts: Vec<String> = nonzero
             .map(|(currency, sum)| localizer.format_money(sum.sold - sum.refunded, *currency))
             .collect();
-        let tickets: i64 = sums.values().map(|sum| sum.tickets).sum();
+        let tickets: i64 = sums.values().map(|sum| sum.tickets - sum.cancelled).sum();
         Self {
             amount: if amounts.is_empty() {
                 localizer.format_money(0, default_currency)

@@ -32,8 +32,7 @@ struct HallForm {
 
 pub(crate) async fn show_form(organizer: OrganizerContext, Id(id): Id<HallId>) -> Result<Response, Problem> {
     let form = HallForm::load(&organizer, id)?;
-    let fields = FormValues::from_pairs(form.capacity.map(|capacity| ("capacity", capacity.to_string())));
-    organizer.render(&form.page_with_form(&organizer, &FormState::from_fields(fields)))
+    organizer.render(&form.page_with_form(&organizer, &FormState::for_edit(form.stored_values())))
 }
 
 pub(crate) async fn submit_form(
@@ -42,7 +41,7 @@ pub(crate) async fn submit_form(
     posted: PostedForm<FormValues>,
 ) -> Result<Response, Problem> {
     let form = HallForm::load(&organizer, id)?;
-    let mut state = FormState::from_submission(&posted);
+    let mut state = FormState::from_submission(&posted).merged_with(&form.stored_values());
     let capacity =
         form.capacity.map(|_old| state.fields.parse_number("capacity", &mut state.errors).unwrap_or(0));
     if state.errors.is_empty()
@@ -50,7 +49,7 @@ pub(crate) async fn submit_form(
     {
         state.errors.add("capacity", detail);
     }
-    if state.errors.is_empty() {
+    if !state.has_conflict() && state.errors.is_empty() {
         let applies = state.fields.contains("apply");
         let result = form.save(&organizer, posted.idempotency_key(), capacity, applies).await;
         let field = if capacity.is_some() { "capacity" } else { "apply" };
@@ -80,6 +79,10 @@ impl HallForm {
             hall,
             venue,
         })
+    }
+
+    fn stored_values(&self) -> FormValues {
+        FormValues::from_pairs(self.capacity.map(|capacity| ("capacity", capacity.to_string())))
     }
 
     /// Returns the translated result.

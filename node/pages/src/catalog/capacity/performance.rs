@@ -18,24 +18,13 @@ use crate::back_office::forms::form_state::FormState;
 use crate::back_office::view_models::Breadcrumb;
 use crate::site::page_context::{PostedForm, redirect_to};
 
-/// The prefix of the hidden field that has the number with which a field was loaded.
-pub(crate) const SHOWN: &str = "shown-";
-
 pub(crate) async fn show_form(
     organizer: OrganizerContext,
     Id(id): Id<PerformanceId>,
 ) -> Result<Response, Problem> {
     let details = organizer.load_performance(id)?;
     let areas = read_areas(&organizer.context(), &details.performance).await?;
-    let mut fields = FormValues::default();
-    for (nth, (_area, count)) in areas.iter().enumerate() {
-        for (field, number) in [("capacity", count.capacity), ("withheld", count.withheld)] {
-            let name = AreaEdit::field_name(field, nth);
-            fields.push(format!("{SHOWN}{name}"), number.to_string());
-            fields.push(name, number.to_string());
-        }
-    }
-    organizer.render(&build_page(&organizer, &details, &areas, &FormState::from_fields(fields)))
+    organizer.render(&build_page(&organizer, &details, &areas, &FormState::for_edit(stored_values(&areas))))
 }
 
 pub(crate) async fn submit_form(
@@ -46,16 +35,19 @@ pub(crate) async fn submit_form(
     let details = organizer.load_performance(id)?;
     let context = organizer.context();
     let areas = read_areas(&context, &details.performance).await?;
-    let mut state = FormState::from_submission(&posted);
+    let current = stored_values(&areas);
+    let mut state = FormState::from_submission(&posted).merged_with(&current);
     let mut edits = Vec::new();
     for (nth, (area, _count)) in areas.iter().enumerate() {
-        let capacity = changed_number(&mut state, &AreaEdit::field_name("capacity", nth));
-        let withheld = changed_number(&mut state, &AreaEdit::field_name("withheld", nth));
+        let [capacity, withheld] = ["capacity", "withheld"].map(|field| {
+            let name = AreaEdit::field_name(field, nth);
+            changed_number(&mut state, &name, &current.get(&name))
+        });
         let is_released = state.fields.get(&AreaEdit::field_name("release", nth)) == "true";
         let withheld = withheld.or(is_released.then_some(0));
         edits.push(AreaEdit::new(Some(area.key.clone()), capacity, withheld));
     }
-    if state.errors.is_empty() {
+    if !state.has_conflict() && state.errors.is_empty() {
         let performances = [Arc::clone(&details.performance)];
         let result = change_capacity(&context, posted.idempotency_key(), &performances, edits).await;
         if state.record_result(result, first_pointer_segment)?.is_some() {
@@ -65,11 +57,20 @@ pub(crate) async fn submit_form(
     organizer.show_rejected_form(&state, &build_page(&organizer, &details, &areas, &state))
 }
 
-/// Returns a field's number if the user changed it, and 0 if they erased it. Sending an unchanged number would undo the
-/// comps and changes since the form was loaded.
-pub(crate) fn changed_number(state: &mut FormState, name: &str) -> Option<u32> {
+fn stored_values(areas: &[(StandingArea, AreaCount)]) -> FormValues {
+    let mut fields = FormValues::default();
+    for (nth, (_area, count)) in areas.iter().enumerate() {
+        fields.push(AreaEdit::field_name("capacity", nth), count.capacity.to_string());
+        fields.push(AreaEdit::field_name("withheld", nth), count.withheld.to_string());
+    }
+    fields
+}
+
+/// Returns a field's number unless it is the `unchanged` one, and 0 if the user erased it. Sending an unchanged number
+/// would undo the comps and changes since it was read.
+pub(crate) fn changed_number(state: &mut FormState, name: &str, unchanged: &str) -> Option<u32> {
     let text = state.fields.get(name);
-    if !state.fields.contains(name) || text == state.fields.get(&format!("{SHOWN}{name}")) {
+    if !state.fields.contains(name) || text == unchanged {
         return None;
     }
     if text.is_empty() { Some(0) } else { state.fields.parse_number(name, &mut state.errors) }
@@ -110,9 +111,5 @@ fn build_page(
         FieldGroup::new(legend, fields).with_hint(hint)
     });
     let action = format!("/organizer/performances/{}/capacity", details.performance.id);
-    let mut form = FormView::new(localizer, action, groups.collect(), state);
-    for (name, value) in state.fields.iter().filter(|(name, _value)| name.starts_with(SHOWN)) {
-        form = form.with_hidden_field(name, value);
-    }
-    page.with_form(form, state)
+    page.with_form(FormView::new(localizer, action, groups.collect(), state), state)
 }

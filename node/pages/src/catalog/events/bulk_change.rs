@@ -21,11 +21,12 @@ use marquee_state::catalog::entity::{Performance, PriceCategory};
 use marquee_state::catalog::terms::PartialTerms;
 
 use super::bulk_price_list::{ListChange, describe_overrides};
+use super::bulk_seat_map;
 use crate::back_office::access::OrganizerContext;
 use crate::back_office::localizer::Localizer;
 use crate::back_office::view_models::format_amounts;
 use crate::pricing::sales_rules::RulesCopy;
-use crate::refunds::performance_cancellation::is_still_scheduled;
+use crate::refunds::performance_cancellation::{find_unreachable_buyers, is_still_scheduled};
 
 /// Number of seats that a preview names for each performance.
 const SEATS_NAMED_MAX: usize = 5;
@@ -37,6 +38,8 @@ pub(super) enum Change {
     Terms(Box<PartialTerms>),
     Rules(RulesCopy),
     Kills(KillCopy),
+    /// The hall's latest seat map.
+    SeatMap,
     Cancel {
         reason: String,
     },
@@ -54,7 +57,7 @@ pub(super) struct Reviewed {
     pub(crate) id: PerformanceId,
     version: u64,
     /// For kills, digests of the copied seats and of those that were free. Kills do not change the version.
-    /// For rules, the version of the performance that they are copied from.
+    /// For rules, the version of the performance that they are copied from. For a seat map, its version.
     seats: String,
 }
 
@@ -118,7 +121,7 @@ impl Change {
             if let (Ok(plan), Some(refunds)) = (plan, refunds.get(&details.performance.id)) {
                 plan.revenue.set_refunds(refunds);
                 let currency = Some(details.performance.sale.currency);
-                plan.lines = vec![describe_refunds(&organizer.localizer, &plan.revenue, currency)];
+                plan.lines[0] = describe_refunds(&organizer.localizer, &plan.revenue, currency);
             }
         }
         Ok(plans)
@@ -137,6 +140,10 @@ impl Change {
         let mut revenue = RevenueTotals::default();
         let lines = match self {
             Self::List(change) => change.describe(organizer, details)?,
+            Self::SeatMap => {
+                seats = details.hall.latest_map_version().to_string();
+                bulk_seat_map::describe(organizer, details)?
+            }
             Self::Terms(terms) => {
                 changed_offer(localizer, details, terms)?;
                 describe_overrides(organizer, details, terms)?
@@ -156,7 +163,14 @@ impl Change {
             }
             Self::Cancel { .. } => {
                 revenue = app.selling.uncached_revenue(performance.id).await?;
-                vec![describe_refunds(localizer, &revenue, Some(performance.sale.currency))]
+                let mut lines = vec![describe_refunds(localizer, &revenue, Some(performance.sale.currency))];
+                let unreachable =
+                    find_unreachable_buyers(organizer, performance.id).await.map_err(NotChanged::Failed)?;
+                if unreachable.count > 0 {
+                    lines.push(localizer.count("org-call-off-unreachable", unreachable.count as u64));
+                    lines.extend(unreachable.named.into_iter().map(|(_order, name)| name));
+                }
+                lines
             }
         };
         if lines.is_empty() {
@@ -176,6 +190,10 @@ impl Change {
         match self {
             Self::List(change) => {
                 let (offer, _resolved) = change.resolve(organizer, details).ok()?;
+                Some(Action::UpdatePerformance { performance, version: None, offer })
+            }
+            Self::SeatMap => {
+                let (offer, _resolved) = bulk_seat_map::resolve(organizer, details).ok()?;
                 Some(Action::UpdatePerformance { performance, version: None, offer })
             }
             Self::Cancel { reason } => {
@@ -212,6 +230,14 @@ impl Change {
         let action = match self {
             Self::List(change) => {
                 let (offer, resolved) = change.resolve(organizer, details)?;
+                supplement = Some(resolved.supplement());
+                Action::UpdatePerformance { performance, version, offer }
+            }
+            Self::SeatMap => {
+                if details.hall.latest_map_version().to_string() != reviewed.seats {
+                    return Err(changed());
+                }
+                let (offer, resolved) = bulk_seat_map::resolve(organizer, details)?;
                 supplement = Some(resolved.supplement());
                 Action::UpdatePerformance { performance, version, offer }
             }

@@ -8,7 +8,7 @@ use axum::http::{StatusCode, Uri};
 use axum::response::Response;
 use futures_util::future::join_all;
 use marquee_http::extract::Id;
-use marquee_ledger::{EventId, PerformanceId, RequestKey, VenueId};
+use marquee_ledger::{EventId, HallId, PerformanceId, RequestKey, VenueId};
 use marquee_services::catalog::derive_idempotency_key;
 use marquee_services::problem::Problem;
 use marquee_services::reports::queries::revenue::RevenueTotals;
@@ -25,6 +25,7 @@ use crate::back_office::forms::form_state::FormState;
 use crate::back_office::localizer::Localizer;
 use crate::back_office::view_models::{Badge, Breadcrumb};
 use crate::catalog::capacity;
+use crate::catalog::venues::outdated_maps::is_outdated;
 use crate::pricing::terms_editor::bulk::add_price_grid;
 use crate::site::error_pages::ProblemView;
 use crate::site::page_context::{NavItem, PageLayout, PostedForm};
@@ -117,7 +118,7 @@ pub(crate) async fn show_form(
     }
     let mut page = BulkEditPage::new(&organizer, &event, &fields);
     if fields.contains("upcoming") {
-        let upcoming = upcoming_ids(&organizer, id, &fields.get("from"), fields.get("venue").parse().ok());
+        let upcoming = upcoming_ids(&organizer, id, &fields);
         if upcoming.len() > PERFORMANCES_MAX {
             page.warning =
                 Some(organizer.localizer.with("bulk-first-only", "most", &PERFORMANCES_MAX.to_string()));
@@ -170,21 +171,20 @@ pub(crate) async fn submit_form(
     organizer.render(&page)
 }
 
-/// Returns the performances that start after now and on or after `day`, up to one more than the maximum.
-/// With a `venue`, it returns only those that take place there.
-fn upcoming_ids(
-    organizer: &OrganizerContext,
-    event: EventId,
-    day: &str,
-    venue: Option<VenueId>,
-) -> Vec<PerformanceId> {
+/// Returns the performances that start after now, up to one more than the maximum. The optional fields of `filter` are
+/// the first day (`from`), the `venue`, and a hall whose latest seat map they do not have (`outdated_in`).
+fn upcoming_ids(organizer: &OrganizerContext, event: EventId, filter: &FormValues) -> Vec<PerformanceId> {
+    let day = filter.get("from");
+    let venue: Option<VenueId> = filter.get("venue").parse().ok();
+    let outdated_in: Option<HallId> = filter.get("outdated_in").parse().ok();
     let catalog = organizer.app.replica.catalog_cache().read();
     let from_ms =
-        parse_day_start(&catalog, event, day).ok().flatten().unwrap_or(0).max(organizer.localizer.now_ms());
+        parse_day_start(&catalog, event, &day).ok().flatten().unwrap_or(0).max(organizer.localizer.now_ms());
     let is_at_venue = |found: VenueId| venue.is_none_or(|venue| venue == found);
     catalog
         .upcoming_for_event(event, from_ms)
         .filter(|found| is_at_venue(found.venue))
+        .filter(|found| outdated_in.is_none_or(|hall| found.hall == hall && is_outdated(&catalog, found)))
         .take(PERFORMANCES_MAX + 1)
         .map(|found| found.id)
         .collect()
@@ -197,7 +197,7 @@ fn source_options(
     selection: &Selection,
     chosen: Option<PerformanceId>,
 ) -> Vec<FieldOption> {
-    let upcoming = upcoming_ids(organizer, event, "", None)
+    let upcoming = upcoming_ids(organizer, event, &FormValues::default())
         .into_iter()
         .chain(chosen)
         .filter_map(|id| organizer.load_performance(id).ok());

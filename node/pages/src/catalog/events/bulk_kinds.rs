@@ -29,6 +29,7 @@ pub(super) enum ChangeKind {
     Policy,
     Rules,
     Kills,
+    SeatMap,
     Cancel,
 }
 
@@ -39,6 +40,7 @@ impl ChangeKind {
             "policy" => Self::Policy,
             "rules" => Self::Rules,
             "kills" => Self::Kills,
+            "seat-map" => Self::SeatMap,
             "cancel" => Self::Cancel,
             _prices => Self::Prices,
         }
@@ -51,6 +53,7 @@ impl ChangeKind {
             Self::Policy => localizer.t("bulk-policy"),
             Self::Rules => localizer.t("rules-bulk"),
             Self::Kills => localizer.t("bulk-kills"),
+            Self::SeatMap => localizer.t("bulk-seat-map"),
             Self::Cancel => localizer.t("bulk-cancel"),
         }
     }
@@ -88,6 +91,7 @@ pub(super) fn field_group(
             let source = Field::select("source", localizer.t("bulk-source"), sources).full_width().required();
             (localizer.t("bulk-kills-hint"), vec![source, reason])
         }
+        ChangeKind::SeatMap => (localizer.t("org-seat-map-hint"), Vec::new()),
         ChangeKind::Cancel => (
             localizer.t("org-call-off-words"),
             vec![reason.with_hint(localizer.t("org-call-off-reason-hint"))],
@@ -111,6 +115,7 @@ pub(super) async fn parse_change(
         ChangeKind::Policy => Some(Change::Terms(parse_policy(&organizer.localizer, form))),
         ChangeKind::Rules => parse_rules(organizer, form)?.map(Change::Rules),
         ChangeKind::Kills => parse_kills(organizer, selected, form).await?.map(Change::Kills),
+        ChangeKind::SeatMap => Some(Change::SeatMap),
         ChangeKind::Cancel => Some(Change::Cancel { reason: parse_reason(form) }),
     };
     Ok(change.filter(|_change| form.errors.is_empty()))

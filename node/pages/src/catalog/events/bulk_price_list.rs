@@ -39,15 +39,7 @@ impl ListChange {
         } else {
             request = request.without_overrides();
         }
-        let resolved = organizer.writer.resolve_terms(&request);
-        let mut faults = FieldFaults::default();
-        let Some(offer) = resolved.to_offer(details.performance.schedule, &mut faults) else {
-            let faults = faults.finish().err().unwrap_or_default();
-            let reasons: Vec<_> =
-                faults.iter().map(|fault| organizer.localizer.translate_error(&fault.detail)).collect();
-            return Err(NotChanged::Skipped(reasons.join(" ")));
-        };
-        Ok((offer, resolved))
+        resolve_offer(organizer, details, &request)
     }
 
     /// Describes the effect on a performance. Returns no lines if there is none.
@@ -67,6 +59,23 @@ impl ListChange {
         lines.extend(describe_effect(localizer, details, &current, &after));
         Ok(lines)
     }
+}
+
+/// Returns the offer and the terms of a request. Skips the performance if they are invalid.
+pub(super) fn resolve_offer(
+    organizer: &OrganizerContext,
+    details: &PerformanceDetails,
+    request: &TermsRequest,
+) -> Result<(PerformanceOffer, ResolvedTerms), NotChanged> {
+    let resolved = organizer.writer.resolve_terms(request);
+    let mut faults = FieldFaults::default();
+    let Some(offer) = resolved.to_offer(details.performance.schedule, &mut faults) else {
+        let faults = faults.finish().err().unwrap_or_default();
+        let reasons: Vec<_> =
+            faults.iter().map(|fault| organizer.localizer.translate_error(&fault.detail)).collect();
+        return Err(NotChanged::Skipped(reasons.join(" ")));
+    };
+    Ok((offer, resolved))
 }
 
 /// Describes the effect of new overrides, and names the sources that they replace.
@@ -99,7 +108,7 @@ pub(super) fn describe_overrides(
 }
 
 /// Lists the changed values, the buyer's prices if they change, and any warnings.
-fn describe_effect(
+pub(super) fn describe_effect(
     localizer: &Localizer,
     details: &PerformanceDetails,
     current: &PartialTerms,
@@ -117,7 +126,7 @@ fn describe_effect(
     lines
 }
 
-fn stored_terms(
+pub(super) fn stored_terms(
     organizer: &OrganizerContext,
     details: &PerformanceDetails,
 ) -> Result<(TermsRequest, PartialTerms), NotChanged> {

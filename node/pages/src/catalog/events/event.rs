@@ -24,6 +24,7 @@ use crate::back_office::access::OrganizerContext;
 use crate::back_office::overview::setup;
 use crate::back_office::view_models::{Breadcrumb, format_amounts};
 use crate::catalog::performances::add_ons::AddOnTable;
+use crate::catalog::venues::outdated_maps::OutdatedMaps;
 use crate::site::formatting::type_label;
 use crate::site::page_context::{NavItem, PageLayout, random_token};
 
@@ -68,6 +69,7 @@ struct EventPage {
     made: Option<String>,
     /// A summary with the number of hall conflicts, and the first few of them.
     twice: Option<(String, Vec<String>)>,
+    outdated: OutdatedMaps,
     /// Whether the organizer has a hall.
     has_hall: bool,
     needs_payouts: bool,
@@ -254,6 +256,7 @@ pub(crate) async fn show_event(
         covers_event,
         shows_sales,
         twice: find_hall_conflicts(&organizer, id),
+        outdated: OutdatedMaps::of_event(&organizer, id),
         here: here.clone(),
         request: random_token(),
     };

@@ -180,10 +180,14 @@ pub(crate) async fn delete_event(
         upcoming.map(|known| Action::DeletePerformance { performance: known.id, version: None }).collect()
     };
     let back = format!("/organizer/events/{id}");
-    if let Some(page) = organizer.confirm_package_impact(&posted.form, deletions, &back).await? {
-        return Ok(page);
-    }
-    let result = organizer.writer.delete_event(posted.idempotency_key(), id, None, true).await;
+    let result = match organizer.confirm_package_impact(&posted.form, deletions, &back).await? {
+        // A deletion that would be rejected needs no confirmation.
+        Some(page) => match organizer.writer.check_event_deletion(id).await {
+            Ok(()) => return Ok(page),
+            Err(problem) => Err(problem),
+        },
+        None => organizer.writer.delete_event(posted.idempotency_key(), id, None, true).await,
+    };
     let mut form_state = FormState::from_fields(event_to_fields(&organizer, &event));
     match form_state.record_result(result, field_for_pointer)? {
         Some(()) => Ok(redirect_to("/organizer/events")),

@@ -4,6 +4,7 @@ pub(crate) mod bulk_change;
 pub(crate) mod bulk_edit;
 mod bulk_kinds;
 mod bulk_price_list;
+mod bulk_seat_map;
 pub(crate) mod event;
 pub(crate) mod event_form;
 pub(crate) mod event_list;

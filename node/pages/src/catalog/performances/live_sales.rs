@@ -77,6 +77,8 @@ struct RefundProgressView {
     progress: String,
     is_done: bool,
     has_unpaid_refunds: bool,
+    /// The refunded fees and donations that count for other performances.
+    refunded_elsewhere: Option<String>,
 }
 
 struct SalesTotalsView {
@@ -258,8 +260,9 @@ impl RefundProgressView {
         let app = organizer.app.clone();
         let id = performance.id;
         // The totals count a refund for the order that has the payment, which may be for another performance.
-        let counted = tokio::task::spawn_blocking(move || app.selling.count_unpaid_refunds(id));
-        let unpaid = counted.await.map_err(|_stopped| Failure::Stopping)?? as u64;
+        let counted = tokio::task::spawn_blocking(move || app.selling.sum_cancellation_refunds(id));
+        let refunds = counted.await.map_err(|_stopped| Failure::Stopping)??;
+        let unpaid = refunds.unpaid as u64;
         let left = takings.map_or(0, |takings| takings.booked);
         let is_done = takings.is_some() && left == 0 && unpaid == 0;
         let progress = match (takings, is_done) {
@@ -272,7 +275,10 @@ impl RefundProgressView {
             }
         };
         let reason = performance.cancelled_because.clone();
-        Ok(Some(Self { reason, progress, is_done, has_unpaid_refunds: unpaid > 0 }))
+        let amount = refunds.for_other_performances;
+        let refunded_elsewhere =
+            (amount > 0).then(|| localizer.format_money(amount, performance.sale.currency));
+        Ok(Some(Self { reason, progress, is_done, has_unpaid_refunds: unpaid > 0, refunded_elsewhere }))
     }
 }
 

@@ -29,11 +29,14 @@ use crate::back_office::forms::form::{
 use crate::back_office::forms::form_state::FormState;
 use crate::back_office::localizer::Localizer;
 use crate::back_office::view_models::Breadcrumb;
-use crate::catalog::capacity::performance::{SHOWN, changed_number};
+use crate::catalog::capacity::performance::changed_number;
 use crate::pricing::terms_editor::performance_input;
 use crate::pricing::terms_editor::performance_input::{EnteredTerms, field_for_pointer};
 use crate::site::error_pages::ProblemView;
 use crate::site::page_context::{NavItem, PageLayout, PostedForm, redirect_to};
+
+/// The hidden field that has the capacity with which the form was loaded. The version does not cover it.
+const SHOWN_CAPACITY: &str = "shown-capacity";
 
 #[derive(Template)]
 #[template(path = "catalog/staff/offer.html")]
@@ -131,7 +134,8 @@ pub(crate) async fn update_performance(
         }
     }
     let map_version = state.fields.parse_number("seat_map_version", &mut state.errors);
-    let capacity = changed_number(&mut state, "capacity");
+    let shown_capacity = state.fields.get(SHOWN_CAPACITY);
+    let capacity = changed_number(&mut state, "capacity", &shown_capacity);
     let (hall, request) = existing_request(&organizer, &details, map_version)?;
     let terms = read_form(&organizer, &hall, request, Some(performance.schedule), &mut state);
     if performance_input::is_refresh(&state.fields) {
@@ -198,7 +202,11 @@ pub(crate) async fn delete_performance(
     let details = organizer.load_performance(id)?;
     let action = Action::DeletePerformance { performance: id, version: None };
     let back = format!("/organizer/performances/{id}");
-    if let Some(page) = organizer.confirm_package_impact(&posted.form, vec![action.clone()], &back).await? {
+    // A deletion that would be rejected needs no confirmation.
+    if organizer.app.selling.is_performance_deletable(id)?
+        && let Some(page) =
+            organizer.confirm_package_impact(&posted.form, vec![action.clone()], &back).await?
+    {
         return Ok(page);
     }
     organizer.writer.write(posted.idempotency_key(), action).await?;
@@ -351,7 +359,7 @@ fn stored_form(
         && let Some(area) = organizer.app.selling.area_counts(performance.id)?.first()
     {
         fields.push("capacity", area.capacity.to_string());
-        fields.push(format!("{SHOWN}capacity"), area.capacity.to_string());
+        fields.push(SHOWN_CAPACITY, area.capacity.to_string());
     }
     fields.push("version", performance.stamp.version.to_string());
     fields.push("seat_map_version", performance.seat_map_version.to_string());
@@ -409,9 +417,8 @@ fn build_edit_page(
     let mut form = terms
         .form_view(localizer, format!("{here}/edit"), groups, state)
         .with_hidden_field("version", state.fields.get("version"));
-    let shown_capacity = format!("{SHOWN}capacity");
-    if let Some(capacity) = state.fields.get_non_empty(&shown_capacity) {
-        form = form.with_hidden_field(&shown_capacity, capacity);
+    if let Some(capacity) = state.fields.get_non_empty(SHOWN_CAPACITY) {
+        form = form.with_hidden_field(SHOWN_CAPACITY, capacity);
     }
     if latest <= current {
         form = form.with_hidden_field("seat_map_version", current.to_string());

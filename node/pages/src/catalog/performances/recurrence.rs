@@ -228,6 +228,7 @@ fn parse_schedules(
         weekdays,
         times: fields.get_list("times").join(", "),
         except: fields.get_list("except").join(", "),
+        except_ranges: fields.get("except_ranges"),
     };
     let mut offset_ms = |name: &str| {
         let minutes = fields.parse_number::<u64>(name, errors).unwrap_or(0);
@@ -247,6 +248,7 @@ fn parse_schedules(
         None => form.start_times(&hall.zone, now_ms, &mut faults),
     };
     let starts = starts.unwrap_or_default();
+    form.reject_exceptions_outside_period(&mut faults);
     let from = fields.get_non_empty("on_sale_from");
     let from = from.map(|text| datetime::parse_instant_ms(&text, &hall.zone)).transpose();
     let from_ms = faults.ok_or_record("/on_sale_from", from).flatten().unwrap_or(now_ms);
@@ -393,19 +395,15 @@ fn build_page(
         if let Some(list) = prices.fields.iter_mut().find(|field| field.name == "price_list") {
             list.hint = localizer.t("form-series-list-hint");
         }
-        let except = Field::with_kind("date", "except", localizer.t("org-series-except")).repeated();
         let mut groups = vec![
             FieldGroup::new(localizer.t("form-where-and-when"), fields)
                 .with_hint(time_zone_hint(localizer, &terms.request.zone)),
             prices,
-            FieldGroup { is_folded: true, ..FieldGroup::new(localizer.t("org-series-except"), vec![except]) },
+            exceptions_group(localizer),
             sale_group(localizer),
         ];
-        if terms
-            .request
-            .venue
-            .is_some_and(|venue| organizer.is_allowed(Permission::ManageBoxOffice, Resource::Venue(venue)))
-        {
+        let manages_door = |venue| organizer.is_allowed(Permission::ManageBoxOffice, Resource::Venue(venue));
+        if terms.request.venue.is_some_and(manages_door) {
             groups.insert(1, admission_group(localizer));
         }
         groups.extend(terms.collapsed_groups(localizer));
@@ -451,6 +449,16 @@ fn admission_group(localizer: &Localizer) -> FieldGroup {
         Field::number("closes_minutes_after", localizer.t("org-series-closes")),
     ];
     FieldGroup::new(localizer.t("org-series-window"), fields).with_hint(localizer.t("org-series-window-hint"))
+}
+
+fn exceptions_group(localizer: &Localizer) -> FieldGroup {
+    let fields = vec![
+        Field::with_kind("date", "except", localizer.t("org-series-except")).repeated(),
+        Field::text("except_ranges", localizer.t("org-series-except-ranges"))
+            .with_hint(localizer.t("org-series-except-ranges-hint"))
+            .full_width(),
+    ];
+    FieldGroup { is_folded: true, ..FieldGroup::new(localizer.t("org-series-except"), fields) }
 }
 
 fn sale_group(localizer: &Localizer) -> FieldGroup {

@@ -162,6 +162,13 @@ fn parse_new_schedule(
     if let Some(schedule) = schedule {
         strict_times::check(&schedule, None, organizer.localizer.now_ms(), &mut faults);
     }
+    // A form with an older version may be a repetition, which must succeed like the first submission.
+    let is_current =
+        fields.contains("review") || fields.get("version") == details.performance.stamp.version.to_string();
+    let times = |schedule: Schedule| (schedule.starts_at_ms, schedule.doors_at_ms, schedule.on_sale_until_ms);
+    if is_current && schedule.map(times) == Some(times(before)) {
+        faults.add("/starts_at", "must differ from the current time");
+    }
     errors.add_faults(faults, first_pointer_segment);
     schedule.filter(|_schedule| errors.is_empty())
 }

@@ -4,14 +4,19 @@
 //! through the API and save it with the version they loaded, so concurrent edits are never silently
 //! overwritten.
 
+use std::collections::BTreeSet;
+
 use askama::Template;
 use axum::response::Response;
 use marquee_http::extract::Id;
 use marquee_ledger::{HallId, PerformanceId, VenueId};
 use marquee_services::problem::Problem;
 use marquee_state::catalog::VenueKind;
+use marquee_state::organizations::{Resource, is_hall_shared_with};
 use marquee_texts::FormattedTime;
+use serde_json::{Value, json};
 
+use super::outdated_maps::OutdatedMaps;
 use crate::back_office::access::OrganizerContext;
 use crate::site::page_context::{NavItem, PageLayout};
 
@@ -25,6 +30,9 @@ struct HallEditorPage {
     venue: String,
     name: String,
     stage_shape: &'static str,
+    /// See [`seller_categories`].
+    seller_categories: String,
+    outdated: OutdatedMaps,
 }
 
 #[derive(Template)]
@@ -41,6 +49,28 @@ const fn default_stage_shape(kind: VenueKind) -> &'static str {
     if matches!(kind, VenueKind::Cinema) { "screen" } else { "stage" }
 }
 
+/// Returns the price categories of the halls that the venue's owner can use, as JSON. The editor chooses the keys of new
+/// categories from them. Each key has the last name that it had in its hall, even if it was removed since.
+fn seller_categories(organizer: &OrganizerContext, venue: VenueId) -> String {
+    let catalog = organizer.app.replica.catalog_cache().read();
+    let seller = Resource::Venue(venue).organization(&catalog);
+    let mut categories = BTreeSet::new();
+    for hall in catalog.halls() {
+        let is_shared = seller.is_some_and(|seller| is_hall_shared_with(&catalog, hall.id, seller));
+        if !is_shared && Resource::Hall(hall.id).organization(&catalog) != seller {
+            continue;
+        }
+        let mut keys = BTreeSet::new();
+        for category in hall.maps.iter().rev().flat_map(|map| &map.categories) {
+            if keys.insert(&category.key) {
+                categories.insert((&category.key, &category.name));
+            }
+        }
+    }
+    let list: Value = categories.into_iter().map(|(key, name)| json!({"key": key, "name": name})).collect();
+    list.to_string()
+}
+
 /// Shows the editor for a new hall in a venue.
 pub(crate) async fn show_new_hall(
     organizer: OrganizerContext,
@@ -54,6 +84,8 @@ pub(crate) async fn show_new_hall(
         venue: venue.facts.name.clone(),
         name: String::new(),
         stage_shape: default_stage_shape(venue.facts.kind),
+        seller_categories: seller_categories(&organizer, id),
+        outdated: OutdatedMaps::default(),
     })
 }
 
@@ -73,6 +105,8 @@ pub(crate) async fn show_hall_editor(
         venue: venue.facts.name.clone(),
         name: hall.name.clone(),
         stage_shape: default_stage_shape(venue.facts.kind),
+        seller_categories: seller_categories(&organizer, hall.venue),
+        outdated: OutdatedMaps::of_hall(&organizer, &hall),
     })
 }
 

@@ -12,7 +12,7 @@ use marquee_services::transfers::use_cases;
 use super::show_booking_with_problem;
 use crate::site::page_context::{EmptyForm, PageContext, PostedForm, redirect_to};
 use crate::transfers::buyer_transfer;
-use crate::transfers::buyer_transfer::TransferForm;
+use crate::transfers::buyer_transfer::{CANCELED_NOTICE, TransferForm};
 
 /// Records that the buyer will attend the rescheduled performance.
 pub(crate) async fn confirm_attendance(
@@ -32,7 +32,7 @@ pub(crate) async fn start_transfer(
 ) -> Result<Response, Problem> {
     let id = parse_ticket_id(&order, index)?;
     let offered = buyer_transfer::offer_ticket(&page_context, id, posted).await;
-    redirect_or_show_error(&page_context, id, offered)
+    redirect_or_show_error(&page_context, id, offered, &format!("#{id}"))
 }
 
 /// Cancels a pending transfer.
@@ -43,7 +43,7 @@ pub(crate) async fn cancel_transfer(
 ) -> Result<Response, Problem> {
     let id = parse_ticket_id(&order, index)?;
     let canceled = use_cases::cancel_transfer(&page_context.context(), posted.idempotency_key(), id).await;
-    redirect_or_show_error(&page_context, id, canceled)
+    redirect_or_show_error(&page_context, id, canceled, &format!("?notice={CANCELED_NOTICE}"))
 }
 
 fn parse_ticket_id(order: &str, index: u8) -> Result<TicketId, Problem> {
@@ -52,14 +52,15 @@ fn parse_ticket_id(order: &str, index: u8) -> Result<TicketId, Problem> {
     is_ticket.then(|| order.ticket(index)).ok_or_else(|| Problem::not_found("ticket"))
 }
 
-/// Redirects to the ticket on the booking page, or shows the page with the error.
+/// Redirects to the booking page with the query or fragment `suffix`, or shows the page with the error.
 fn redirect_or_show_error(
     page_context: &PageContext,
     id: TicketId,
     done: Result<(), Problem>,
+    suffix: &str,
 ) -> Result<Response, Problem> {
     match done {
-        Ok(()) => Ok(redirect_to(&format!("/bookings/{}#{id}", id.order()))),
+        Ok(()) => Ok(redirect_to(&format!("/bookings/{}{suffix}", id.order()))),
         Err(problem) => show_booking_with_problem(page_context, id.order(), problem),
     }
 }

@@ -38,7 +38,7 @@ pub(super) struct ItemView {
     pub(super) start: Option<FormattedTime>,
     pub(super) status: StatusBadge,
     pub(super) has_ended: bool,
-    /// The seats, or the number of tickets or cards.
+    /// The seats with their attendees, or the number of tickets or cards.
     pub(super) contents: String,
     /// The open amount of the item's own invoice.
     pub(super) unpaid: Option<String>,
@@ -168,7 +168,7 @@ impl ItemView {
                 kind: item.state.tag_class(),
             },
             has_ended: item.state.has_ended(),
-            contents: context.contents(),
+            contents: context.contents()?,
             unpaid: (context.purchase.has_separate_invoices() && order.receivable() > 0)
                 .then(|| texts.money(order.receivable(), order.currency)),
             fold: context.fold(&tickets),
@@ -234,14 +234,14 @@ impl ItemContext<'_> {
         )
     }
 
-    fn contents(&self) -> String {
-        let seats = &self.item.seats;
+    fn contents(&self) -> Result<String, Problem> {
+        let seats = self.item.named_seats(&self.page_context.app)?;
         let has_repeats = seats.windows(2).any(|pair| pair[0] == pair[1]);
-        if (1..=NAMED_SEATS_MAX).contains(&seats.len()) && !has_repeats {
+        Ok(if (1..=NAMED_SEATS_MAX).contains(&seats.len()) && !has_repeats {
             seats.join(" · ")
         } else {
             self.item.quantity_text(self.page_context.texts())
-        }
+        })
     }
 
     fn fold(&self, tickets: &[TicketView]) -> Option<Fold> {

@@ -32,8 +32,9 @@ use crate::exchanges::review::show_completion;
 use crate::orders::remembered_bookings;
 use crate::site::error_pages::ProblemView;
 use crate::site::page_context::{NavItem, PageContext, PageLayout, redirect_to};
+use crate::transfers::buyer_transfer::confirms_cancellation;
 
-/// Query with the guest token of a booking or ticket link.
+/// Query with the guest token of a link.
 #[derive(Debug, Deserialize)]
 pub(crate) struct GuestTokenQuery {
     #[serde(default)]
@@ -138,6 +139,10 @@ pub(crate) async fn show_booking(
         "not-corrected" => Some(("warn", texts.t("confirmation-not-corrected"))),
         _other => None,
     };
+    if confirms_cancellation(&notice, &stored.order) {
+        page.has_new_code = true;
+        page.confirmation = None;
+    }
     let mut response = page_context.render(&page)?;
     // A declined payment returns the holds to the basket.
     let may_retry = matches!(stored.order.status, OrderStatus::AwaitingPayment | OrderStatus::Declined)

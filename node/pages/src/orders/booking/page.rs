@@ -11,6 +11,7 @@ use marquee_services::orders::view::OrderView;
 use marquee_services::problem::Problem;
 use marquee_views::orders::purchase_details::{ItemState, PurchaseItem};
 use marquee_views::packages::pass_wording::pass_key;
+use marquee_views::payments::failure_text::is_failed_attempt;
 
 use super::access::OpenedPurchase;
 use super::items::ItemView;
@@ -27,7 +28,7 @@ use crate::packages::added_date_bookings;
 use crate::payments::bank_transfer::BankTransferSection;
 use crate::payments::notices::{
     NextStepLink, PaymentNotice, build_balance_notices, build_credit_notices, build_extras_notice,
-    build_payment_notice,
+    build_payment_notice, build_reordered_notice,
 };
 use crate::site::error_pages::ProblemView;
 use crate::site::page_context::{NavItem, PageContext, PageLayout};
@@ -46,6 +47,8 @@ pub(super) struct BookingPage {
     status: StatusBadge,
     /// The CSS class and text of the message about the form that the visitor has just submitted.
     pub(super) result: Option<(&'static str, Cow<'static, str>)>,
+    /// Whether the visitor has just canceled a transfer.
+    pub(super) has_new_code: bool,
     pub(super) problem: Option<ProblemView>,
     pub(super) confirmation: Option<Confirmation>,
     sent_to_key: &'static str,
@@ -96,8 +99,14 @@ impl BookingPage {
         let codes = details.tickets(app, &|order| purchase.credentials(order.id))?;
         let admitting = codes.iter().flat_map(|code| &code.items).map(|position| &details.items[*position]);
         let mut items = ItemView::list(page_context, &purchase, &codes, order.id)?;
-        let next =
-            codes.first().map(|code| code.items[0]).filter(|next| *next == 0 || !items[*next].has_ended);
+        let confirmation = Confirmation::new(page_context, order, role)
+            .filter(|_thanks| viewed.state != ItemState::PerformanceCanceled);
+        // Right after an exchange, the buyer looks for the new tickets instead of the next ones.
+        let is_new_exchange = confirmation.as_ref().is_some_and(|confirmation| confirmation.is_exchange);
+        let exchanged =
+            codes.iter().find(|code| is_new_exchange && details.items[code.items[0]].order.id == order.id);
+        let next = exchanged.or(codes.first()).map(|code| code.items[0]);
+        let next = next.filter(|next| *next == 0 || !items[*next].has_ended);
         let next = next.map(|next| ItemView { fold: None, ..items.remove(next) });
         let (ended, current) =
             items.into_iter().filter(|item| !item.is_moved_away).partition(|item| item.has_ended);
@@ -116,9 +125,9 @@ impl BookingPage {
             headline: headline(texts, details),
             status: order_status_badge(texts, &leading.order),
             result: None,
+            has_new_code: false,
             problem: None,
-            confirmation: Confirmation::new(page_context, order, role)
-                .filter(|_thanks| viewed.state != ItemState::PerformanceCanceled),
+            confirmation,
             sent_to_key: if leading.date.is_some() { "confirmation-sent-to" } else { "card-sale-sent-to" },
             next,
             current,
@@ -184,7 +193,11 @@ fn build_notices(
     let mut notices = Vec::<PaymentNotice>::new();
     let mut extras = Vec::new();
     for item in purchase.details.items.iter().filter(|item| has_own_page(&item.order)) {
-        let notice = build_payment_notice(texts, item, retry_path.map(str::to_owned), is_back);
+        let notice = if is_failed_attempt(&item.order) && selling.order_of_hold(item.order.hold)?.is_some() {
+            Some(build_reordered_notice(texts))
+        } else {
+            build_payment_notice(texts, item, retry_path.map(str::to_owned), is_back)
+        };
         let notice = notice.filter(|notice| notices.iter().all(|listed| listed.words != notice.words));
         notices.extend(notice);
         extras.extend(selling.inherited_extras(&item.order)?);

@@ -38,8 +38,7 @@ pub(crate) async fn show_answers_form(
     Id(id): Id<OrderId>,
 ) -> Result<Response, Problem> {
     let (stored, details) = organizer.load_order(id)?;
-    let values = stored.order.answers().iter().map(|given| (field_name(&given.key), given.answer.clone()));
-    let state = FormState::from_fields(FormValues::from_pairs(values));
+    let state = FormState::for_edit(stored_values(&stored.order));
     organizer.render(&build_page(&organizer, &stored.order, &details, &state))
 }
 
@@ -49,7 +48,11 @@ pub(crate) async fn submit_answers(
     posted: PostedForm<FormValues>,
 ) -> Result<Response, Problem> {
     let (stored, details) = organizer.load_order(id)?;
-    let mut state = FormState::from_submission(&posted);
+    let mut state = FormState::from_submission(&posted).merged_with(&stored_values(&stored.order));
+    if state.has_conflict() {
+        return organizer
+            .show_rejected_form(&state, &build_page(&organizer, &stored.order, &details, &state));
+    }
     let context = organizer.context();
     let reason = state.fields.get("reason");
     let result = match validate_answers(changed_answers(&stored.order, &state.fields)) {
@@ -69,6 +72,10 @@ pub(crate) async fn submit_answers(
         state.problem = None;
     }
     organizer.show_rejected_form(&state, &build_page(&organizer, &stored.order, &details, &state))
+}
+
+fn stored_values(order: &Order) -> FormValues {
+    FormValues::from_pairs(order.answers().iter().map(|given| (field_name(&given.key), given.answer.clone())))
 }
 
 fn changed_answers(order: &Order, fields: &FormValues) -> BTreeMap<String, String> {

@@ -22,7 +22,7 @@ use marquee_views::orders::donations::donation_line;
 use marquee_views::orders::purchase_details::PurchaseDetails;
 
 use crate::back_office::access::OrganizerContext;
-use crate::back_office::forms::form::{FormValues, first_pointer_segment};
+use crate::back_office::forms::form::{Field, FormValues, first_pointer_segment};
 use crate::back_office::forms::form_state::FormState;
 use crate::back_office::view_models::Breadcrumb;
 use crate::packages::added_date_bookings;
@@ -51,6 +51,7 @@ struct ChangeBuyerPage {
     faults: Vec<(&'static str, String)>,
     review: Option<BuyerChangeReview>,
     request: String,
+    original: String,
 }
 
 /// The current and the new buyer.
@@ -83,9 +84,7 @@ pub(crate) async fn show_buyer_form(
     {
         return Ok(redirect_to(&format!("{}/buyer", organizer.order_path(current.id))));
     }
-    let buyer = &stored.order.buyer;
-    let form =
-        FormState::from_fields(FormValues::from_pairs([("name", &buyer.name), ("email", &buyer.email)]));
+    let form = FormState::for_edit(stored_values(&stored.order));
     organizer.render(&build_page(&organizer, &stored, &details, &form, None))
 }
 
@@ -99,7 +98,14 @@ pub(crate) async fn submit_buyer_change(
     if organizer.app.selling.recorded_outcome(id.partition(), posted.idempotency_key()).await?.is_some() {
         return Ok(redirect_to(&organizer.order_path(id)));
     }
-    let mut form = FormState::from_submission(&posted);
+    let mut form = FormState::from_submission(&posted).merged_with(&stored_values(&stored.order));
+    let localizer = &organizer.localizer;
+    let labels =
+        || vec![Field::text("name", localizer.t("name")), Field::text("email", localizer.t("email"))];
+    if let Err(conflict) = form.check_conflicts(localizer, labels) {
+        form.problem = Some(conflict);
+        return organizer.show_rejected_form(&form, &build_page(&organizer, &stored, &details, &form, None));
+    }
     if form.fields.contains("edit") {
         return organizer.render(&build_page(&organizer, &stored, &details, &form, None));
     }
@@ -153,6 +159,10 @@ pub(crate) async fn submit_buyer_change(
         Some(()) => Ok(redirect_to(&organizer.order_path(id))),
         None => organizer.show_rejected_form(&form, &build_page(&organizer, &stored, &details, &form, None)),
     }
+}
+
+fn stored_values(order: &Order) -> FormValues {
+    FormValues::from_pairs([("name", &order.buyer.name), ("email", &order.buyer.email)])
 }
 
 /// Returns the booked orders of the purchase that have the same buyer as `order`, oldest first.
@@ -217,6 +227,7 @@ fn build_page(
         faults: faults.collect(),
         review,
         request: random_token(),
+        original: stored_values(order).original(),
     }
 }
 

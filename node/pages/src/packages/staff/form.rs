@@ -33,6 +33,7 @@ use crate::back_office::forms::form::{
 use crate::back_office::forms::form_state::FormState;
 use crate::back_office::view_models::Breadcrumb;
 use crate::catalog::performances::performance_form::{time_field, time_zone_hint};
+use crate::pricing::category_rows::merge_by_key;
 use crate::site::error_pages::ProblemView;
 use crate::site::page_context::{EmptyForm, NavItem, PageContext, PageLayout, PostedForm, redirect_to};
 
@@ -197,11 +198,10 @@ impl PackageForm {
         let mut dates: Vec<_> =
             ids.into_iter().filter_map(|id| context.selling().performance_details_or_draft(id)).collect();
         dates.sort_by_key(|date| date.performance.schedule.starts_at_ms);
-        let mut seen = BTreeSet::new();
         let categories =
             dates.iter().flat_map(|date| date.hall.categories(date.performance.seat_map_version));
-        let categories = categories.filter(|category| seen.insert(category.key.clone())).cloned().collect();
-        seen.clear();
+        let categories = merge_by_key(categories);
+        let mut seen = BTreeSet::new();
         let ticket_types = dates.iter().flat_map(|date| date.performance.price_table(0, &[]).concessions);
         // The API can also price hidden types.
         let priced = stored
@@ -234,13 +234,21 @@ impl PackageForm {
     }
 
     fn show(&self) -> Result<Response, Problem> {
-        let blank = || FormValues::from_pairs([("kind", "series"), ("min_events", "3")]);
-        let fields = self.stored.as_ref().map_or_else(blank, |package| self.stored_fields(package));
-        self.organizer.render(&self.build_page(&FormState::from_fields(fields)))
+        let state = match &self.stored {
+            Some(package) => FormState::for_edit(self.stored_fields(package)),
+            None => FormState::from_fields(FormValues::from_pairs([("kind", "series"), ("min_events", "3")])),
+        };
+        self.organizer.render(&self.build_page(&state))
     }
 
     async fn submit(&self, posted: &PostedForm<FormValues>) -> Result<Response, Problem> {
         let mut state = FormState::from_submission(posted);
+        if let Some(package) = &self.stored {
+            state = state.merged_with(&self.stored_fields(package));
+        }
+        if state.has_conflict() {
+            return self.organizer.show_rejected_form(&state, &self.build_page(&state));
+        }
         let definition = self.parse(&mut state);
         if state.errors.is_empty() && state.confirm_warnings(self.warnings(&definition)?) {
             // A repeated submission no longer differs from the stored dates, but must lead to the same page.
@@ -269,7 +277,26 @@ impl PackageForm {
             let new_prices = definition.prices.iter().filter(is_new);
             warnings.extend(new_prices.filter_map(|price| self.describe_higher_price(definition, price)));
         }
+        warnings.extend(self.describe_unpriced_renewals(definition));
         Ok(warnings)
+    }
+
+    /// Warns about each price category of last season's series in which its subscribers could not renew.
+    fn describe_unpriced_renewals(&self, definition: &PackageDefinition) -> Vec<String> {
+        let is_previous =
+            |other: &&Package| Some(other.id) == definition.previous() && other.subscriptions > 0;
+        let Some(previous) = self.earlier.iter().find(is_previous) else { return Vec::new() };
+        let is_unpriced =
+            |known: &PackageDefinition, key: &str| known.prices.iter().all(|price| price.category != key);
+        // The user has confirmed the gaps of the stored series.
+        let confirmed = self.stored.as_ref().filter(|old| old.definition.previous() == Some(previous.id));
+        let lost = self.categories.iter().filter(|category| {
+            is_unpriced(definition, &category.key)
+                && !is_unpriced(&previous.definition, &category.key)
+                && confirmed.is_none_or(|old| !is_unpriced(&old.definition, &category.key))
+        });
+        let localizer = &self.organizer.localizer;
+        lost.map(|category| localizer.with("renewals-category-unpriced", "name", &category.name)).collect()
     }
 
     /// Returns a warning if single tickets cost less now. For a choice, it compares with the cheapest events.

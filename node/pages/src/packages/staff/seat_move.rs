@@ -10,10 +10,11 @@ use marquee_ledger::{OrderId, PerformanceId};
 use marquee_services::holds::use_cases::EXCHANGE_PERMISSIONS;
 use marquee_services::orders::access;
 use marquee_services::orders::access::ActingAs;
+use marquee_services::orders::remote_records::RemoteRecords;
 use marquee_services::packages::seat_moves;
 use marquee_services::problem::{Problem, kinds};
 use marquee_services::sales::PerformanceDetails;
-use marquee_views::catalog::display_text::format_seat_with_kind;
+use marquee_views::catalog::display_text::{format_seat_with_kind, with_attendee};
 use marquee_views::exchanges::body::parse_selection;
 use marquee_views::orders::purchase_details::PurchaseDetails;
 use marquee_views::packages::seat_moves::describe_refusal;
@@ -62,9 +63,10 @@ pub(crate) async fn show_seat_move(
         }
         let localizer = &organizer.localizer;
         let hall = organizer.app.selling.seat_map(&flow.dates[0].performance)?;
-        page.seats.extend(
-            flow.series.seats.iter().map(|seat| format_seat_with_kind(localizer.texts(), &hall, seat.0)),
-        );
+        for (seat, _ticket_type) in &flow.series.seats {
+            let label = format_seat_with_kind(localizer.texts(), &hall, *seat);
+            page.seats.push(with_attendee(&label, flow.attendee_in(*seat)?.as_deref()));
+        }
         page.dates.extend(flow.dates.iter().map(|date| {
             let start = localizer.format_time(date.performance.schedule.starts_at_ms, &date.zone);
             format!("{}, {}", date.event.facts.title, start.text)
@@ -111,6 +113,18 @@ pub(crate) fn seat_move_href(
 }
 
 impl<'o> SeatMove<'o> {
+    /// Returns the name on the subscription's next ticket for a seat.
+    fn attendee_in(&self, seat: SeatOrArea) -> Result<Option<String>, Problem> {
+        let selling = &self.organizer.app.selling;
+        let mut tickets = self.series.dates.iter().flat_map(|date| &date.tickets);
+        let Some((ticket, _seat)) = tickets.find(|(_ticket, held)| held.place == seat) else {
+            return Ok(None);
+        };
+        let Some(stored) = selling.order_with_receipt(ticket.order())? else { return Ok(None) };
+        let attendees = RemoteRecords::none().attendees(selling, &stored.order)?;
+        Ok(ticket.index().and_then(|index| attendees.get(index.into())).map(str::to_owned))
+    }
+
     fn load(organizer: &'o OrganizerContext, id: OrderId, uri: &Uri) -> Result<Option<Self>, Problem> {
         let app = &organizer.app;
         organizer.load_order(id)?;

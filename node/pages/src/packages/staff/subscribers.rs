@@ -17,6 +17,7 @@ use marquee_search::fold::fold;
 use marquee_services::catalog::hall::HallMap;
 use marquee_services::customers::contacts::read_local_contacts;
 use marquee_services::packages;
+use marquee_services::packages::RenewalPrices;
 use marquee_services::problem::{Problem, kinds};
 use marquee_texts::Texts;
 use marquee_views::catalog::display_text::{format_seat, format_seat_with_kind};
@@ -70,6 +71,10 @@ pub(super) struct Subscriber {
     /// The added dates whose seats are kept although the subscriber has other tickets.
     ticketed_dates: Vec<PerformanceId>,
     pub(super) seats: Vec<(SeatOrArea, String)>,
+    /// The seats of an open renewal that the series does not sell.
+    unpriced_seats: Vec<SeatOrArea>,
+    /// Whether an open renewal has no seat to buy, and therefore gets no e-mail.
+    pub(super) cannot_renew: bool,
     /// `None` for choose-your-own, whose seats differ by date.
     hall: Option<Arc<HallMap>>,
 }
@@ -153,9 +158,12 @@ impl SubscriberList {
                 contact: subscription.contact,
                 added_dates: subscription.added_dates,
                 seats: subscription.seats,
+                unpriced_seats: Vec::new(),
+                cannot_renew: false,
                 renewal: None,
             });
         }
+        let prices = RenewalPrices::load(context.selling(), &offer)?;
         for renewal in
             renewals.into_iter().filter(|renewal| !matches!(renewal.status, RenewalStatus::Renewed(_)))
         {
@@ -165,6 +173,8 @@ impl SubscriberList {
                 status: name_of_status(renewal.status),
                 seats: renewal.seats.clone(),
                 hall: halls.first().map(|hall| Arc::clone(&hall.1)),
+                unpriced_seats: prices.unpriced_seats(&renewal),
+                cannot_renew: renewal.status == RenewalStatus::Open && !prices.can_be_bought(&renewal),
                 renewal: Some(renewal),
                 ..Subscriber::default()
             });
@@ -230,10 +240,14 @@ impl SubscriberList {
             .ticketed_dates
             .iter()
             .map(|date| self.texts.with("subscribers-has-other-tickets", "when", self.date_name(date)));
-        let taken = ticketed.chain(taken);
+        let unpriced = row.unpriced_seats.iter().map(|seat| {
+            self.texts.with("renewals-seat-unpriced", "seat", format_seat_with_kind(self.texts, hall, *seat))
+        });
+        let taken = ticketed.chain(taken).chain(unpriced);
         let missing = row.open_renewal().map(|renewal| renewal.missing_seats).filter(|number| *number > 0);
         taken
             .chain(missing.map(|number| self.texts.with("renewals-seats-missing", "number", number)))
+            .chain(row.cannot_renew.then(|| self.texts.t("renewals-not-invited").into_owned()))
             .collect()
     }
 }
@@ -251,6 +265,7 @@ impl Subscriber {
             "conflict" => {
                 !self.taken_seats().is_empty()
                     || !self.ticketed_dates.is_empty()
+                    || !self.unpriced_seats.is_empty()
                     || self.open_renewal().is_some_and(Renewal::has_conflicts)
             }
             "no-ticket" => self.dates_without_ticket().next().is_some(),

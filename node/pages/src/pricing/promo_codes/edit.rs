@@ -38,7 +38,7 @@ pub(super) async fn show(
 ) -> Result<Response, Problem> {
     let code = load(organizer, event, text, venue).await?;
     let choices = EventChoices::new(organizer, event);
-    let form_state = FormState::from_fields(current_fields(&code, &choices));
+    let form_state = FormState::for_edit(current_fields(&code, &choices));
     organizer.render(&build_page(organizer, event, &code, &choices, &form_state)?)
 }
 
@@ -51,9 +51,10 @@ pub(super) async fn submit(
     let code =
         load(organizer, event, &form_state.fields.get("code"), &form_state.fields.get("venue")).await?;
     let choices = EventChoices::new(organizer, event);
-    let form = parse_form(&mut form_state);
     let current = current_fields(&code, &choices);
-    if form_state.errors.is_empty() {
+    form_state = form_state.merged_with(&current);
+    let form = parse_form(&mut form_state);
+    if !form_state.has_conflict() && form_state.errors.is_empty() {
         let is_changed =
             |name: &str| form_state.fields.contains(name) && form_state.fields.get(name) != current.get(name);
         let mut patch = PromoCodePatch {

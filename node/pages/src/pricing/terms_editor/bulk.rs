@@ -15,6 +15,7 @@ use crate::back_office::forms::form::{FieldGroup, FormValues};
 use crate::back_office::forms::form_state::FormState;
 use crate::back_office::localizer::Localizer;
 use crate::catalog::events::bulk_change::{check_upcoming, price_categories};
+use crate::pricing::category_rows::merge_by_key;
 
 /// Maximum number of rows, and of columns, that are read from a submitted price table.
 const GRID_SIDE_MAX: usize = 256;
@@ -50,8 +51,9 @@ fn with_price_table<T>(
     fields: &FormValues,
     read: impl FnOnce(&PriceTable<'_>) -> T,
 ) -> T {
+    let rows = merge_by_key(selected.iter().flat_map(price_categories));
     let category = |key: String| {
-        let known = selected.iter().flat_map(price_categories).find(|known| known.key == key).cloned();
+        let known = rows.iter().find(|known| known.key == key).cloned();
         known.unwrap_or_else(|| PriceCategory { name: key.clone(), key, color: "none".to_owned() })
     };
     let categories: Vec<_> = grid_side(fields, "category").into_iter().map(category).collect();

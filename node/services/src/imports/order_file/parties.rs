@@ -1,7 +1,7 @@
 //! Expands a row that stands for a whole party, with a quantity or with seats such as `1-2`, into its tickets.
 
 use marquee_formats::datetime;
-use marquee_formats::numbers::parse_integer;
+use marquee_formats::numbers::parse_integer_cell;
 use marquee_ledger::Currency;
 use marquee_ledger::command::SeatOrArea;
 use marquee_ledger::imports::MAX_BATCH_TICKETS;
@@ -78,7 +78,8 @@ impl ValueList<'_> {
         places: &mut Vec<SeatOrArea>,
     ) -> Result<(), CellError> {
         let text = row.get(Field::Quantity);
-        let quantity = if text.is_empty() { Some(places.len()) } else { parse_integer::<usize>(text, "") };
+        let quantity =
+            if text.is_empty() { Some(places.len()) } else { parse_integer_cell::<usize>(text, "") };
         let detail = match (quantity, places.as_slice()) {
             (Some(quantity), _) if quantity == places.len() => return Ok(()),
             _any if !self.options.is_interactive => "must be 1: export one row per ticket".to_owned(),

@@ -17,6 +17,58 @@ use crate::orders::search::order_search::{OrderSearchPage, OrderSearchQuery};
 use crate::reports::queries::revenue;
 use crate::reports::queries::revenue::RevenueTotals;
 
+/// The number of orders that [`UnreachableBuyersQuery`] reads at a time.
+const ORDER_BATCH_SIZE: usize = 500;
+/// The most buyers that [`UnreachableBuyersQuery`] names.
+const NAMED_BUYERS_MAX: usize = 200;
+
+/// Finds a performance's orders that have valid tickets but no e-mail address.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub struct UnreachableBuyersQuery(pub PerformanceId);
+
+/// The buyers who cannot be notified of a cancellation.
+#[derive(Debug, Clone, Default, Serialize, Deserialize)]
+pub struct UnreachableBuyers {
+    /// The number of orders, including those without a name.
+    pub count: usize,
+    /// Up to 200 orders with their buyers' names, in alphabetical order.
+    pub named: Vec<(OrderId, String)>,
+}
+
+remote_query!(UnreachableBuyers(UnreachableBuyersQuery));
+
+impl ReadQuery for UnreachableBuyersQuery {
+    type Answer = UnreachableBuyers;
+
+    const READS_MANY: bool = true;
+
+    fn sold(&self) -> Vec<u32> {
+        vec![self.0.partition()]
+    }
+
+    fn read(self, _replica: &Replica, state: &Snapshot) -> Result<Self::Answer, Failure> {
+        let ledger = state.ledger()?;
+        let mut found = UnreachableBuyers::default();
+        let mut newest = None;
+        loop {
+            let orders = ledger.performance_orders(self.0, newest, ORDER_BATCH_SIZE)?;
+            let Some(last) = orders.last() else { break };
+            newest = Some(last.id);
+            for order in orders {
+                if order.buyer.email.is_empty() && order.valid_tickets().next().is_some() {
+                    found.count += 1;
+                    if !order.buyer.name.is_empty() {
+                        found.named.push((order.id, order.buyer.name));
+                    }
+                }
+            }
+        }
+        found.named.sort_by_cached_key(|(_order, name)| name.to_lowercase());
+        found.named.truncate(NAMED_BUYERS_MAX);
+        Ok(found)
+    }
+}
+
 /// Previews the refunds of canceling some performances of one venue, in their sequence.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct PerformanceRefundsQuery(Vec<PerformanceId>);

@@ -227,8 +227,11 @@ impl SeatLabelCache {
         words: &Keywords,
     ) -> Result<bool, Failure> {
         let mut text = order.id.to_string().replace('_', " ");
-        text.push(' ');
-        text.push_str(&fold(&BookingNumber::from(order.id).to_string()));
+        // Tickets show the number of their purchase.
+        for id in [order.id, order.purchase_id()] {
+            text.push(' ');
+            text.push_str(&fold(&BookingNumber::from(id).to_string()));
+        }
         if let Some(names) = self.labels_for(ledger, order.performance)? {
             for ticket in &order.tickets {
                 let name = match ticket.place.place {

@@ -135,6 +135,7 @@ impl ReadQuery for PendingPaymentsQuery {
                     | OutboxTask::Notify { .. }
                     | OutboxTask::Announce { .. }
                     | OutboxTask::AnnounceVenueChange { .. }
+                    | OutboxTask::NotifyReservations { .. }
                     | OutboxTask::ForgetRecipient { .. }
                     | OutboxTask::Report { .. } => continue,
                 };

@@ -10,7 +10,7 @@ use marquee_search::query::{
 };
 use marquee_search::questions::{ArticleMatch, QuestionIndex};
 use marquee_search::text::QueryTooLong;
-use marquee_texts::{Language, Texts};
+use marquee_texts::{Language, Locale, Texts};
 
 use super::HelpArticle;
 use super::articles::ALL;
@@ -22,7 +22,9 @@ const SENTENCE_WORDS_MIN: usize = 4;
 /// Starts a cursor into ranked articles.
 const CURSOR_PREFIX: &str = "help-";
 
-static INDEXES: LazyLock<[QuestionIndex; 3]> = LazyLock::new(|| Language::ALL.map(build_index));
+/// One index for each built-in locale, starting with the complete languages.
+static INDEXES: LazyLock<Vec<QuestionIndex>> =
+    LazyLock::new(|| Locale::all_built_in().map(build_index).collect());
 
 /// Returns the articles that answer a question in any supported language, best first.
 #[must_use]
@@ -83,10 +85,10 @@ pub(in crate::search) fn search_with_articles(
     Ok(outcome)
 }
 
-fn build_index(language: Language) -> QuestionIndex {
-    let texts = Texts::for_language(language);
-    let mut index =
-        QuestionIndex::new(language.tag(), &texts.t("help-stop-words"), &texts.t("help-synonyms"));
+fn build_index(locale: Locale) -> QuestionIndex {
+    // This includes the operator's texts.
+    let texts = Texts::for_tag(locale.tag());
+    let mut index = QuestionIndex::new(locale.tag(), &texts.t("help-stop-words"), &texts.t("help-synonyms"));
     for article in ALL {
         index.add_article(
             &article.title(texts),
@@ -97,14 +99,17 @@ fn build_index(language: Language) -> QuestionIndex {
     index
 }
 
-/// Searches the language that has most of the question's words. In a tie, the best score decides.
+/// Searches the language that has most of the question's words. In a tie, a complete language with an answer comes
+/// first, and then the best score decides.
 fn rank(question: &str) -> Vec<ArticleMatch> {
-    let counts = INDEXES.each_ref().map(|index| index.known_word_count(question));
-    let likeliest = INDEXES.iter().zip(&counts).filter(|(_index, count)| Some(*count) == counts.iter().max());
+    let counts: Vec<usize> = INDEXES.iter().map(|index| index.known_word_count(question)).collect();
+    let likeliest = (0..counts.len()).filter(|at| counts.get(*at) == counts.iter().max());
     let best_score = |ranked: &[ArticleMatch]| ranked.first().map_or(0.0, |best| best.score);
     likeliest
-        .map(|(index, _count)| index.search(question))
-        .max_by(|one, other| best_score(one).total_cmp(&best_score(other)))
+        .map(|at| (at < Language::ALL.len(), INDEXES[at].search(question)))
+        .filter(|(_is_complete, ranked)| !ranked.is_empty())
+        .max_by(|one, other| one.0.cmp(&other.0).then(best_score(&one.1).total_cmp(&best_score(&other.1))))
+        .map(|(_is_complete, ranked)| ranked)
         .unwrap_or_default()
 }
 

@@ -189,6 +189,7 @@ impl Catalog {
             has_drafts: entry.level >= levels::IMAGES_AND_DRAFTS,
             announces_venue_changes: entry.level >= levels::CANCELLATION_FOLLOW_UP,
             keeps_kinds,
+            keeps_causes: entry.level >= levels::FORMER_CAUSES,
             bounds_cleanup: entry.level >= levels::BOUNDED_CLEANUP,
         };
         let result = rule(&mut step);
@@ -368,6 +369,8 @@ struct ApplyContext<'t, 's> {
     /// Whether, at this feature level, an update must not renumber the price categories and concessions of
     /// sold tickets.
     keeps_kinds: bool,
+    /// Whether the feature level keeps the notes of former causes.
+    keeps_causes: bool,
     /// Whether the feature level deletes a moved venue from a stored cursor on.
     bounds_cleanup: bool,
 }

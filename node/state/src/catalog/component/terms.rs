@@ -8,6 +8,9 @@ use super::{ApplyContext, ApplyError};
 use crate::catalog::command::{Action, CreatedEntity, Outcome, PerformanceOffer, Refusal};
 use crate::catalog::terms::{RecordSupplement, TermsLayer, TicketPolicy};
 
+/// The most former causes whose notes a performance keeps.
+const FORMER_CAUSES_MAX: usize = 20;
+
 impl ApplyContext<'_, '_> {
     pub(super) fn set_event_terms(
         &mut self,
@@ -69,10 +72,11 @@ impl ApplyContext<'_, '_> {
             if let Outcome::Created(created) = &outcome
                 && let [CreatedEntity::Performance(id)] = created.as_slice()
             {
-                self.put_supplement(*id, supplement)?;
+                self.put_supplement(*id, supplement, None)?;
             }
             return Ok(outcome);
         };
+        let cause = self.cause(*performance)?;
         let mut result = self.update_performance(*performance, *version, offer);
         let inherits_types =
             supplement.inheritance.as_ref().is_some_and(|own| own.overrides.concessions.is_none());
@@ -83,7 +87,7 @@ impl ApplyContext<'_, '_> {
             result = self.update_performance(*performance, *version, &offer);
         }
         let outcome = result?;
-        self.put_supplement(*performance, supplement)?;
+        self.put_supplement(*performance, supplement, cause)?;
         Ok(outcome)
     }
 
@@ -99,19 +103,44 @@ impl ApplyContext<'_, '_> {
         };
         let before = self.performance(id)?;
         let hall = self.hall(before.hall)?;
+        let cause = self.cause(id)?;
         let outcome = self.update_performance(id, version, offer)?;
-        self.put_supplement(id, &supplement.after_update(&before, &hall, offer, &supplement.limits))?;
+        self.put_supplement(id, &supplement.after_update(&before, &hall, offer, &supplement.limits), cause)?;
         Ok(outcome)
     }
 
-    fn put_supplement(&mut self, id: PerformanceId, supplement: &RecordSupplement) -> Result<(), ApplyError> {
+    /// Returns the name of the cause that a performance collects donations for.
+    fn cause(&self, id: PerformanceId) -> Result<Option<String>, ApplyError> {
+        Ok(self.performance(id)?.sale.rules().donation.as_ref().map(|donation| donation.name.clone()))
+    }
+
+    /// `old_cause` is the performance's cause before the update.
+    fn put_supplement(
+        &mut self,
+        id: PerformanceId,
+        supplement: &RecordSupplement,
+        old_cause: Option<String>,
+    ) -> Result<(), ApplyError> {
         let before = self.tables.performances.supplement(id.0)?.unwrap_or_default();
         if !before.limits.is_empty() || !supplement.limits.is_empty() {
             self.sales.limit_quantities(id, &supplement.limits)?;
         }
         let mut sold_out_tiers = before.sold_out_tiers;
         sold_out_tiers.retain(|name| supplement.limits.tier(name).is_some());
-        let supplement = RecordSupplement { sold_out_tiers, ..supplement.clone() };
+        let mut former_causes = before.former_causes;
+        if self.keeps_causes
+            && let Some(old_cause) = old_cause
+            && self.cause(id)?.as_ref() != Some(&old_cause)
+        {
+            former_causes.retain(|(cause, _note)| *cause != old_cause);
+            if !before.donation_note.is_empty() {
+                former_causes.push((old_cause, before.donation_note));
+            }
+            if former_causes.len() > FORMER_CAUSES_MAX {
+                former_causes.remove(0);
+            }
+        }
+        let supplement = RecordSupplement { sold_out_tiers, former_causes, ..supplement.clone() };
         Ok(self.tables.performances.put_supplement(id.0, &supplement)?)
     }
 }

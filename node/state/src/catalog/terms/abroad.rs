@@ -1,31 +1,21 @@
 //! Keeps an event's currency and tax from reaching its new performances in another country.
 
 use marquee_ledger::Currency;
+use marquee_search::places::Country;
 
 use super::{PartialTerms, TermsField, TermsRequest, TermsScope};
 use crate::catalog::cache::CatalogIndex;
 use crate::catalog::entity::Performance;
 use crate::catalog::rules::RuleChange;
 
-/// Countries that use the euro.
-const EURO_COUNTRIES: &str =
-    "AD AT BE BG CY DE EE ES FI FR GR HR IE IT LT LU LV MC ME MT NL PT SI SK SM VA XK";
-
-/// Returns the currency of an ISO 3166 country code, for the most common countries.
+/// Returns the currency of an ISO 3166 country code.
 #[must_use]
 pub fn country_currency(country: &str) -> Option<Currency> {
-    let code = match country {
-        "US" => "USD",
-        "GB" => "GBP",
-        "CA" => "CAD",
-        "AU" => "AUD",
-        "CH" | "LI" => "CHF",
-        "JP" => "JPY",
-        "MX" => "MXN",
-        _other if EURO_COUNTRIES.split(' ').any(|euro| euro == country) => "EUR",
-        _other => return None,
-    };
-    code.parse().ok()
+    // Bulgaria adopted the euro in 2026, after the table of countries was published.
+    if country == "BG" {
+        return "EUR".parse().ok();
+    }
+    Country::new(country)?.currency()?.code().parse().ok()
 }
 
 /// Returns the overrides of a new performance if the `event`'s currency and tax are used only in other countries. They

@@ -48,6 +48,11 @@ pub struct RecordSupplement {
     #[stored(since = 22)]
     #[serde(default)]
     pub donation_note: String,
+    /// The causes that a performance no longer collects for, oldest first, each with its last note. An update sets them; a
+    /// command's value is ignored.
+    #[stored(since = 23)]
+    #[serde(default)]
+    pub former_causes: Vec<(String, String)>,
 }
 
 /// A performance's own input to the resolver.
@@ -74,6 +79,7 @@ impl RecordSupplement {
             && self.ticket_policy.is_default()
             && self.limits.is_empty()
             && self.donation_note.is_empty()
+            && self.former_causes.is_empty()
             && self.venue_update.is_none()
     }
 

@@ -90,10 +90,10 @@ impl Place {
             | Self::SearchApi
             | Self::PerformanceApi
             | Self::EventApi
-            | Self::EventSeatsApi => vec![sold_out, wheelchair, count, from],
+            | Self::EventSeatsApi
+            | Self::Exchange => vec![sold_out, wheelchair, count, from],
             Self::HomeCard | Self::Storefront => vec![sold_out, wheelchair, from],
             Self::EventHeading | Self::Package => vec![sold_out, wheelchair],
-            Self::Exchange => vec![sold_out, wheelchair, count],
             Self::QueueApi | Self::WaitingRoom => vec![sold_out, count, from],
             Self::JsonLd => vec![sold_out, from],
             Self::SeatPage | Self::Export | Self::WaitlistForm | Self::Notifier => vec![sold_out],

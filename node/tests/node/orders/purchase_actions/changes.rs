@@ -3,7 +3,7 @@
 use marquee_ledger::gift_cards::CardCode;
 use serde_json::json;
 
-use super::checks::{delivers_purchase, lists_seats, names_only, other_titles};
+use super::checks::{delivers_purchase, lists_seats, names_attendees, names_only, other_titles};
 use super::purchase::{Item, Person, Purchase};
 use super::reading::{
     Refusal, accepted, assert_has, assert_lacks, dollars, expect_page, open, page_text, press, shown_codes,
@@ -128,6 +128,7 @@ pub(super) async fn transfer_by_staff(
         return Err(Refusal(obstacle));
     }
     assert_has(&page_text(&form), &[passed.title, &passed.date()]);
+    names_attendees(&page_text(&form), passed);
     let ticket = passed.tickets[0].id.to_string();
     let fields =
         [("ticket", ticket.as_str()), ("name", friend.name.as_str()), ("email", friend.email.as_str())];
@@ -204,6 +205,7 @@ async fn exchange_for(
     if other_play.is_some() && old.day.is_some() {
         let form = open(&mut theater.staff_browser(), &format!("{}/exchange", old.staff_path())).await?;
         assert_has(&texts(&form, "exchange-other-events").concat(), &[title]);
+        names_attendees(&page_text(&form), &old);
     }
     let booking = if other_play.is_some() && old.day.is_some() && purchase.payment == Payment::Cash {
         let back = json!({"booking_id": old.order, "reason": "Seen it"});
@@ -214,6 +216,13 @@ async fn exchange_for(
         receipt["booking"].take()
     } else {
         let hold = accepted(theater.seller.send("POST", &path, request).await)?.json();
+        if other_play.is_some() {
+            let path = format!("{}/exchange?hold={}", old.staff_path(), expect_str(&hold["id"]));
+            let review = texts(&open(&mut theater.staff_browser(), &path).await?, "exchange-review").concat();
+            for attendee in old.tickets.iter().filter_map(|ticket| ticket.attendee.as_deref()) {
+                assert_eq!(review.matches(attendee).count(), 2, "{review}");
+            }
+        }
         let checkout = json!({"hold_id": hold["id"], "hold_token": hold["token"]});
         theater.seller.anonymous().post("bookings", checkout).await
     };
@@ -225,6 +234,14 @@ async fn exchange_for(
     names_only(&email, purchase, &new);
     lists_seats(&email, &new);
     assert_ne!(theater.scan(old.tickets[0].shown_code().unwrap(), &old.performance).await, "admitted");
+    if other_play.is_some() {
+        // The browser knows the whole purchase, whose other dates come sooner.
+        let mut buyer = theater.guest_browser();
+        open(&mut buyer, &purchase.link).await?;
+        let page = open(&mut buyer, &new.link(theater)).await?;
+        assert_has(&texts(&page, "confirmation").concat(), &["Your tickets have been exchanged"]);
+        assert_has(&texts(&page, "purchase-date")[0], &[&new.date()]);
+    }
     purchase.items[item].end();
     purchase.items.push(new);
     Ok(())
@@ -259,6 +276,9 @@ pub(super) async fn refund_item(
     assert_has(&review, &[refunded.title, &refunded.date(), &dollars(refunded.price)]);
     let email = theater.one_email(&purchase.buyer().email).await;
     names_only(&email, purchase, refunded);
+    lists_seats(&email, refunded);
+    names_attendees(&review, refunded);
+    names_attendees(&email.text, refunded);
     assert_has(&email.text, &[&purchase.refund_text(refunded.price)]);
     purchase.refund(item);
     Ok(())
@@ -317,7 +337,8 @@ async fn end_remaining(
     for item in &mut purchase.items {
         assert_has(&review, &[item.title, &item.date()]);
         if item.day.is_some() {
-            assert_has(&email.text, &[item.title, &item.date()]);
+            lists_seats(&email, item);
+            names_attendees(&review, item);
             amount += item.price;
             item.end();
         }
@@ -357,6 +378,7 @@ pub(super) async fn cancel_performance(
     }
     let email = theater.one_email(&purchase.buyer().email).await;
     names_only(&email, purchase, canceled);
+    lists_seats(&email, canceled);
     assert_has(&email.text, &["Storm", &purchase.refund_text(canceled.price)]);
     purchase.refund(item);
 

@@ -7,6 +7,7 @@ use super::purchase::{Item, Money, Purchase, Ticket};
 use super::reading::{assert_has, assert_lacks, expect_page, page_text, shown_codes, texts};
 use super::theater::{Email, Theater};
 use crate::box_office::expect_str;
+use crate::fixtures::test_node::TestResponse;
 
 /// The name and e-mail address of an erased buyer.
 const NOBODY: (&str, &str) = ("", "");
@@ -65,6 +66,7 @@ pub(super) async fn buyer_page(theater: &Theater, purchase: &Purchase, link: &st
     let hidden = purchase.items.iter().filter(is_moved_away).count();
     assert_eq!(texts(&page, "seat-move-notice").len(), hidden);
     lists_some_items(&texts(&page, "purchase-date"), purchase, hidden);
+    payments_add_up(&page, purchase);
 
     // A series code is shown once, at the first of its performances.
     let mut valid = Vec::new();
@@ -85,6 +87,32 @@ pub(super) async fn buyer_page(theater: &Theater, purchase: &Purchase, link: &st
             && shown.iter().zip(&endings).all(|(code, ending)| code.ends_with(ending)),
         "the page shows the cards {shown:?} instead of those that end in {endings:?}"
     );
+}
+
+/// Checks that the lines of the payment box lead to its totals, and that each names its cause.
+fn payments_add_up(page: &TestResponse, purchase: &Purchase) {
+    let cents = |text: &String| {
+        let amount: i64 = text.replace(|character: char| !character.is_ascii_digit(), "").parse().unwrap();
+        if text.contains(['−', '-']) || text.starts_with("Still to be refunded") { -amount } else { amount }
+    };
+    let totals = texts(page, "money-total");
+    let lines = [texts(page, "total"), texts(page, "money-change")].concat();
+    if totals.is_empty() {
+        assert!(purchase.items.iter().all(Item::is_current), "no totals follow {lines:?}");
+    } else {
+        assert_eq!(
+            lines.iter().map(cents).sum::<i64>(),
+            totals.iter().map(cents).sum::<i64>(),
+            "{lines:?} and {totals:?}"
+        );
+    }
+    assert_lacks(&texts(page, "money").concat(), &["Other adjustments"]);
+}
+
+/// Checks that a list of an item's tickets has their attendees.
+#[track_caller]
+pub(super) fn names_attendees(text: &str, item: &Item) {
+    assert_has(text, &Vec::from_iter(item.tickets.iter().filter_map(|ticket| ticket.attendee.as_deref())));
 }
 
 /// Checks that the back office shows the whole purchase at the URL of one item.

@@ -3,7 +3,7 @@
 use serde_json::{Value, json};
 
 use super::changes::pay_invoices;
-use super::checks::lists_seats;
+use super::checks::{lists_seats, names_attendees};
 use super::purchase::{Item, Purchase};
 use super::reading::{Refusal, accepted, assert_has, open, page_text, texts};
 use super::table::Payment;
@@ -38,6 +38,7 @@ pub(super) async fn move_seats(
     }
     assert_eq!(texts(&form, "seat-move-date").len(), purchase.items.len());
     let first = purchase.items[0].clone();
+    names_attendees(&page_text(&form), &first);
     let listed = theater.seller.get(&format!("performances/{}/seats", first.performance)).await;
     let mut taken = listed["seats"].as_array().unwrap().iter().filter(|seat| seat["status"] != "free");
     let free = free_seats(theater, purchase).await;

@@ -26,6 +26,10 @@ pub(super) async fn change_name(
     assert_eq!(texts(&expect_page(&mut staff, &search).await, "order").len(), 1);
     let page = expect_page(&mut staff, &purchase.items[item].staff_path()).await;
     assert_has(&texts(&page, "attendee-name").concat(), &[&name]);
+    if purchase.items.len() > 1 {
+        let page = expect_page(&mut theater.guest_browser(), &purchase.link).await;
+        assert_has(&texts(&page, "item-contents").concat(), &[&name]);
+    }
     for (position, other) in purchase.items.iter_mut().enumerate() {
         if position == item || purchase.package.is_some() {
             other.tickets[1].attendee = Some(name.clone());
