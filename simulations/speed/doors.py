@@ -51,7 +51,8 @@ class Door:
         cursor = ""
         while True:
             page = self.client.get(f"{self.office}/bookings?performance_id={self.performance.id}&limit=100{cursor}").json()
-            scans = [{"ticket_id": booking["tickets"][0]["id"]} for booking in page["items"]]
+            door = {"performance_ids": [self.performance.id]}
+            scans = [door | {"ticket_id": booking["tickets"][0]["id"]} for booking in page["items"]]
             verdicts = self.client.post("/v1/checkins/batch", {"scans": scans}).json()["items"]
             require(all(verdict["result"] == "admitted" for verdict in verdicts), "a ticket was not admitted")
             if not page["next"]:

@@ -112,7 +112,8 @@ class Shop:
 
     def scan(self, order: Order, server: Machine | None = None) -> None:
         door = self.staff(server or self.deployment.edge)
-        scans = [door.post("/v1/checkins", {"code": order.ticket["code"], "gate": gate}) for gate in ("East", "West")]
+        ticket = {"code": order.ticket["code"], "performance_ids": [order.venue.performance.id]}
+        scans = [door.post("/v1/checkins", ticket | {"gate": gate}) for gate in ("East", "West")]
         admissions = [scan["result"] == "admitted" for scan in scans]
         expected = [not order.is_scanned, False]
         require(admissions == expected, f"the ticket of {order.id} must admit exactly once: {scans}")

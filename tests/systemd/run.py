@@ -171,8 +171,9 @@ class Api:
         sale = {"performance_id": performance, "selection": {"best_available": {"quantity": 1}}}
         return str(self.call(f"{till}/trades", {"sale": sale, "tender": "cash"})["booking"]["tickets"][0]["code"])
 
-    def admits(self, code: str) -> bool:
-        return bool(self.call("/v1/checkins", {"code": code, "gate": uuid.uuid4().hex[:8]})["result"] == "admitted")
+    def admits(self, code: str, performance: str) -> bool:
+        scan = {"code": code, "gate": uuid.uuid4().hex[:8], "performance_ids": [performance]}
+        return bool(self.call("/v1/checkins", scan)["result"] == "admitted")
 
 
 def wait_until(guest: Guest, command: str) -> None:
@@ -316,9 +317,11 @@ def follow_guide(machines: Machines) -> None:
 
     report("scanning every ticket twice")
     shop = Api(server, SHOP).sign_in()
-    for door, tickets in ((shop, studio_tickets), (Api(office, DOOR, shop.token), globe_tickets)):
+    doors = ((shop, studio_show, studio_tickets), (Api(office, DOOR, shop.token), globe_show, globe_tickets))
+    for door, show, tickets in doors:
         for code in tickets:
-            require([door.admits(code), door.admits(code)] == [True, False], f"{code} does not admit exactly once")
+            admissions = [door.admits(code, show), door.admits(code, show)]
+            require(admissions == [True, False], f"{code} does not admit exactly once")
     wait_until_archived(server)
 
 

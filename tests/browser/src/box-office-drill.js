@@ -180,11 +180,13 @@ async function drill() {
   const issuerHash = await startPebble();
   const organizer = await startServer();
   const { venue, hall, event } = await putOnSale(organizer);
-  // It is far enough ahead not to open the box office, and the door admits it as the next one.
+  // It is far enough ahead not to open the box office.
   const { id: performance } = await organizer("POST", "/v1/performances", {
     event_id: event, hall_id: hall, starts_at: `${new Date(Date.now() + 4 * 3_600_000).toISOString().slice(0, 16)}:00Z`, currency: "USD",
     prices: [{ category: "front", amount: 6200 }, { category: "rear", amount: 3800 }],
   });
+  // At night, it is on the next program day, so only a window lets the door admit it.
+  await organizer("PUT", `/v1/offices/${venue}/rules`, { opens_minutes_before: 300 });
   const boxOffice = addBoxOffice();
   const firstSerial = await eventually("the box office's certificate", boxOfficeSerial);
 

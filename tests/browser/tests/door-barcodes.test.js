@@ -1,7 +1,8 @@
-/** Old barcodes and series barcodes at a door, without a browser. */
+/** Admission periods, old barcodes and series barcodes at a door, without a browser. */
 
 import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
+import { readFileSync } from "node:fs";
 import { test } from "node:test";
 
 import { Gate } from "../../../node/pages/assets/door/gate.js";
@@ -37,20 +38,20 @@ function memoryStore() {
 }
 
 /** Opens a door with a mock node of version 0.1.1, which answers scans only while it has a `verdict`. */
-async function openDoor(barcodes) {
+async function openDoor(barcodes, { dates = DATES, office = OFFICE, picked = [] } = {}) {
   const node = { barcodes, revoked: [], scans: [], verdict: undefined };
   const ask = async (path, options) => {
     const [route, query] = path.split("?");
     const id = route.split("/")[3];
     if (route.endsWith("/door")) return { ...manifest(id, node.barcodes[id], new URLSearchParams(query)), revoked: node.revoked };
-    if (id) return query ? { items: DATES } : OFFICE;
+    if (id) return query ? { items: dates } : office;
     node.scans.push(options.body);
     if (!node.verdict) throw new Failed();
     return node.verdict;
   };
   const all = async (path) => (path.startsWith("/v1/offices/") ? Promise.reject(new Failed("not-found", 404)) : []);
   /** @type {[any, any, any, any]} */
-  const mocks = [{ office: OFFICE, gate: "North", picked: [] }, memoryStore(), { ask, all }, { set() {}, nowMs: () => NOW_MS }];
+  const mocks = [{ office, gate: "North", picked }, memoryStore(), { ask, all }, { set() {}, nowMs: () => office.now_ms }];
   const gate = new Gate(new Lists(...mocks));
   await gate.lists.refresh();
   const scan = async (code, ...alternatives) => {
@@ -59,6 +60,37 @@ async function openDoor(barcodes) {
   };
   return { node, gate, scan };
 }
+
+/** A test in node/services/src/door/admission_period.rs checks the periods, and runs the same scans. */
+const TABLE = JSON.parse(readFileSync(new URL("../../../node/services/src/door/admission_table.json", import.meta.url), "utf8"));
+const tableAt = (at) => ({ dates: TABLE.performances, office: { ...OFFICE, now_ms: Date.parse(at), venue: { time_zone: TABLE.time_zone } } });
+const ticketFor = (performance) => ({ ticket: "ticket", performance, serial: 0, seat: {} });
+
+test("offline scans get the answers of the shared table", async () => {
+  for (const row of TABLE.scans) {
+    const [isSeries, isExit] = [row.kind === "series", row.kind === "exit"];
+    const { gate } = await openDoor(Object.fromEntries(isSeries ? row.for.map((id) => [id, [SERIES]]) : []), tableAt(row.at));
+    if (isExit) gate.store.uses.put("ticket", { performance: row.for[0], entries: 1, exits: 0 });
+    const { result, reason = result } = await gate.scan(isSeries ? SERIES : ticketFor(row.for[0]), isExit, [], true);
+    const expected = row.accepted ? [isExit ? "left" : "admitted", row.accepted] : ["other_date"];
+    assert.deepEqual([reason, ...gate.unsent().flatMap(({ form }) => form.performance_ids)], expected, JSON.stringify(row));
+  }
+});
+
+test("the node is asked about a performance that has ended only if staff have selected it", async () => {
+  for (const picked of [[], ["matinee"]]) {
+    const { node, scan } = await openDoor({}, { ...tableAt("2027-07-02T17:30+02:00"), picked });
+    assert.equal(await scan(ticketFor("matinee")), picked.length > 0 ? "admitted" : "other_date");
+    assert.equal(node.scans[0].performance_ids.includes("matinee"), picked.length > 0);
+  }
+});
+
+test("a later slot stays unused until staff confirm it", async () => {
+  const { node, gate, scan } = await openDoor({}, tableAt("2027-07-02T13:50+02:00"));
+  assert.deepEqual([await scan(ticketFor("evening")), node.scans, gate.unsent()], ["later", [], []]);
+  assert.equal((await gate.scan(ticketFor("evening"), false, [], true)).result, "admitted");
+  assert.equal(await scan(ticketFor("evening")), "used");
+});
 
 test("any text admits once offline, and is reported with its performance", async () => {
   const evening = ["007", "7-4K2PQ", "tkt_1", "https://example.org/t?id=ü", "MQ1.x"];

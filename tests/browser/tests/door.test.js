@@ -255,6 +255,22 @@ test("one tap checks in a whole booking, and guests are found by name, also offl
   assert.deepEqual(await venue.count(), { admitted: 6, inside: 6, objections: 0, sold: 8 });
 });
 
+test("a later slot is admitted only after a tap", async (t) => {
+  const venue = await newVenue();
+  const { hall, starts_at } = await organizer("GET", `/v1/performances/${venue.tonight}`);
+  const later = await organizer("POST", "/v1/performances", {
+    event_id: venue.event, hall_id: hall.id, shares_hall: true, currency: "USD", prices: [{ category: "front", amount: 6200 }],
+    starts_at: new Date(Date.parse(starts_at) + HOUR_MS / 2).toISOString().replace(".000", ""),
+  });
+  const { codes: [code] } = await venue.sell(1, later.id);
+  const phone = await scannerAt(t, venue, "North");
+  assert.equal(await phone.scan(code), "later");
+  await phone.button("Next").click();
+  assert.equal(await phone.scan(code), "later");
+  assert.equal(await phone.verdict(() => phone.button("Check in anyway").click()), "admitted");
+  assert.equal(await phone.scan(code), "used");
+});
+
 test("a pause within a code is bridged, and unreadable input gets a neutral hint", async (t) => {
   const venue = await newVenue();
   const { codes, tickets } = await venue.sell(2);
@@ -644,7 +660,7 @@ test("Tab ends a code in its field; an evening outlasts midnight; an old copy's 
   await phone.button("Done").click();
   await page.getByRole("searchbox").fill(codes[0]);
   assert.equal(await phone.verdict(() => page.keyboard.press("Tab")), "admitted");
-  assert.deepEqual((await phone.kept()).posts[0].picked, [venue.tonight]);
+  assert.deepEqual((await phone.kept()).posts[0].picked, [], "saving the settings selects no performance");
 
   const chosen = await page.evaluate(async () => {
     const { Lists } = await import(performance.getEntriesByType("resource").find(({ name }) => name.endsWith("/lists.js")).name);

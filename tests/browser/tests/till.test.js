@@ -410,7 +410,8 @@ test("what an organizer refunds of a counter's sale is owed until a till pays it
 
 test("voiding a used ticket shows a warning and needs a permission", async () => {
   const { booking } = await ring(ada, "1\n\n");
-  assert.equal((await organizer("POST", "/v1/checkins", { ticket_id: booking.tickets[0].id })).result, "admitted");
+  const scan = { ticket_id: booking.tickets[0].id, performance_ids: [booking.performance_id] };
+  assert.equal((await organizer("POST", "/v1/checkins", scan)).result, "admitted");
   await type(ada, "v");
   await shows(top(ada), "Tickets already used at the door: 1");
   await shows(top(ada), "You do not have the permission “Return used tickets”");

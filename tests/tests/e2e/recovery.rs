@@ -352,7 +352,8 @@ async fn box_offices_bring_the_sales_of_venues_and_branches_that_the_backup_does
     wait_for(&mut operator, &allotments, |list| list["items"].as_array().unwrap().iter().any(has_clash))
         .await;
     for booking in &bookings {
-        let scan = json!({"code": booking["tickets"][0]["code"]});
+        let scan =
+            json!({"code": booking["tickets"][0]["code"], "performance_ids": [booking["performance_id"]]});
         let verdict: Value = operator.call("POST", "/v1/checkins", Some(&scan)).await.unwrap();
         assert!(verdict["result"] == "admitted" || verdict["reason"] == "too_early", "{verdict}");
     }

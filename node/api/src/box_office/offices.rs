@@ -94,6 +94,10 @@ struct OfficePerformance {
     /// The time after which the door rejects tickets. Omitted if admission closes after the performance's end, as by default.
     #[serde(skip_serializing_if = "Option::is_none")]
     admission_closes_at: Option<String>,
+    /// Start of the period in which a scanner that names no performances accepts the tickets. The door rules also apply.
+    admits_from: String,
+    /// End of that period, exclusive.
+    admits_until: String,
     /// The time at which a scanner must delete the performance's names: the default closing time, or a later last entry.
     names_expire_at: String,
     /// Whether the performance is cancelled.
@@ -221,7 +225,7 @@ async fn list_office_performances(
     let (offered, next) =
         office_overview::list_performances(&context, id, page.decode_cursor(), page.limit).await?;
     let mut items = Vec::with_capacity(offered.len());
-    for OfferedPerformance { details, map, rules, remaining, admission, free } in offered {
+    for OfferedPerformance { details, map, rules, remaining, admission, period, free } in offered {
         let performance = &details.performance;
         let list = PriceList { rules: &rules, ..performance.price_list() };
         let sale = &performance.sale;
@@ -250,6 +254,8 @@ async fn list_office_performances(
             starts_at: format_timestamp(performance.schedule.starts_at_ms),
             ends_at: performance.schedule.known_end_ms().map(format_timestamp),
             admission_closes_at: (!admission.has_default_closing).then(|| format_timestamp(closes_at_ms)),
+            admits_from: format_timestamp(period.start),
+            admits_until: format_timestamp(period.end),
             names_expire_at: format_timestamp(closes_at_ms.max(performance.schedule.ticket_expiry_ms())),
             is_cancelled: performance.status == PerformanceStatus::Cancelled,
             currency: sale.currency,

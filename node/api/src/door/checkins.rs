@@ -56,8 +56,8 @@ struct ScanForm {
     #[serde(default)]
     is_exit: bool,
     /// The performances that this door admits to.
-    /// Defaults to the venue's performances that are running or start within twelve hours of now, or to all if
-    /// there are none.
+    /// Without any, an entry is refused as `other_date` outside the period from `admits_from` to `admits_until` in the box
+    /// office's list of performances. That is usually the performance's day, until the next one in its hall is due.
     #[serde(default)]
     #[schema(value_type = Vec<String>)]
     performance_ids: Vec<PerformanceId>,

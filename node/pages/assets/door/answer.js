@@ -19,10 +19,12 @@ export class Answer {
   #timer = 0;
   #lists;
   #passAll;
+  /** @type {((isConfirmed: boolean) => void) | undefined} Settles the open question. */
+  #reply;
   /** @type {HTMLDialogElement} */
   element = make("dialog", {
     class: "door-answer", role: "alertdialog", "aria-labelledby": "verdict", "aria-describedby": "verdict-details", "data-testid": "answer",
-    onclick: () => this.close(),
+    onclick: () => this.close(), oncancel: () => this.close(),
   });
 
   /**
@@ -45,6 +47,15 @@ export class Answer {
     this.#open(verdict, tone, result, title, paragraph("door-advice", advice ?? first), ticket && this.#ticket(ticket), all || null);
     const hasNotes = ticket?.note || ticket?.seat_kind || bookingNotes(ticket ?? {}, t("door-add-ons")).length > 0;
     if (tone === "go" && !hasNotes) this.#timer = setTimeout(() => this.close(), all ? GROUP_MS : GREEN_MS);
+  }
+
+  /** @type {(question: Verdict) => Promise<boolean>} Asks whether to admit a later slot. Closing the answer or scanning on declines. */
+  confirmLater(question) {
+    const { ticket } = question;
+    const advice = t("door-later-advice", { time: when(this.#lists, ticket?.starts_at ?? "") });
+    this.#open(question, "wait", "undecided", t("door-later"),
+      paragraph("door-advice", advice), ticket && this.#ticket(ticket), button(t("door-later-admit"), () => this.#reply?.(true), "wide"));
+    return new Promise((resolve) => (this.#reply = resolve));
   }
 
   /** @param {Verdict[]} verdicts of tickets that were checked in together. The exceptions are listed first. */
@@ -81,15 +92,15 @@ export class Answer {
   }
 
   /** @param {Verdict} verdict */
-  #words({ result, reason = result, ticket, isRepeat, isLater }) {
+  #words({ result, reason = result, ticket, isRepeat }) {
     const replacement = reason === "cancelled" && ticket?.exchanged_for;
     if (replacement) return { title: t("door-exchanged"), advice: t("door-exchanged-advice", { ticket: replacement }) };
-    if (isLater && ticket) return { title: t("door-later"), advice: t("door-later-advice", { time: when(this.#lists, ticket.starts_at) }) };
     return verdictWords(isRepeat ? "just_admitted" : reason, result);
   }
 
   close() {
     clearTimeout(this.#timer);
+    this.#reply?.(false);
     this.element.close();
     this.element.replaceChildren();
   }
@@ -108,7 +119,7 @@ export class Answer {
 
 /** @param {Verdict} verdict */
 function toneOf(verdict) {
-  return passes(verdict) && !verdict.isLater ? "go" : verdict.result === "refused" ? "stop" : "wait";
+  return passes(verdict) ? "go" : verdict.result === "refused" ? "stop" : "wait";
 }
 
 /** @type {(kind: string, text: string | undefined) => HTMLElement | null} */

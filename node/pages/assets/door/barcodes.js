@@ -18,11 +18,12 @@ export function hasOldBarcodes(lists) {
 /**
  * Returns the ticket of the first reading that is a barcode at this door. Among several performances, it chooses as
  * node/services/src/door/old_barcodes.rs does.
- * @type {(lists: Lists, readings: string[]) => Promise<OldTicket | undefined>}
+ * @type {(lists: Lists, readings: string[], isExit: boolean) => Promise<OldTicket | undefined>}
  */
-export async function findOldTicket(lists, readings) {
+export async function findOldTicket(lists, readings, isExit) {
   // Without HTTPS the page cannot compute digests, so the node decides.
   if (!crypto.subtle) return undefined;
+  const accepted = lists.accepted(isExit);
   for (const code of readings) {
     const found = [];
     for (const { id: performance, starts_at } of lists.chosen()) {
@@ -33,9 +34,11 @@ export async function findOldTicket(lists, readings) {
       if (!entry) continue;
       const { id: ticket, serial = 0, ...seat } = entry;
       const old = { code, ticket, performance, serial, startsAtMs: Date.parse(starts_at), seat };
-      found.push({ old, revoked: Number(!series && Boolean(revocation(manifest, old))), distanceMs: Math.abs(old.startsAtMs - lists.clock.nowMs()) });
+      const revoked = Number(!series && Boolean(revocation(manifest, old)));
+      found.push({ old, refused: Number(!accepted.includes(performance)), revoked, distanceMs: Math.abs(old.startsAtMs - lists.clock.nowMs()) });
     }
-    if (found.length > 0) return found.sort((one, other) => one.revoked - other.revoked || one.distanceMs - other.distanceMs)[0].old;
+    found.sort((one, other) => one.refused - other.refused || one.revoked - other.revoked || one.distanceMs - other.distanceMs);
+    if (found.length > 0) return found[0].old;
   }
   return undefined;
 }

@@ -27,7 +27,6 @@ import { firstGenuine } from "./readings.js";
  * @property {boolean} [is_inconclusive] Whether an offline box office does not know the ticket, which may have been sold elsewhere since.
  * @property {boolean} [isAlone]
  * @property {boolean} [isRepeat] Whether a used code is the one that this phone admitted moments ago.
- * @property {boolean} [isLater] Whether an admitted ticket is for a later time slot.
  * @property {Found[]} [others] The tickets of the same booking that are not inside yet.
  */
 /**
@@ -105,10 +104,11 @@ export class Gate extends EventTarget {
    * @param {string | Found} shown a code, or a ticket that was found by name
    * @param {boolean} isExit
    * @param {string[]} [alternatives] other readings of a code that a handheld scanner typed
+   * @param {boolean} [admitsLater] Without it, a ticket for a later slot stays unused, with the reason `later`.
    * @returns {Promise<Verdict>}
    */
-  scan(shown, isExit, alternatives = []) {
-    return this.#inTurn(() => this.#decideReadings(shown, isExit, alternatives).catch(broken));
+  scan(shown, isExit, alternatives = [], admitsLater = false) {
+    return this.#inTurn(() => this.#decideReadings(shown, isExit, alternatives, admitsLater).catch(broken));
   }
 
   /** @type {(tickets: Found[]) => Promise<Verdict[]>} Checks in different tickets together. */
@@ -120,7 +120,7 @@ export class Gate extends EventTarget {
       const answers = Promise.resolve().then(() => this.#ask(forms, true));
       /** @type {Batch} */
       const batch = { ask: (form) => forms.push(form) && answers.then((all) => all[forms.indexOf(form)]), passages: [] };
-      return Promise.all(tickets.map((found) => this.#decide(found, false, undefined, batch).catch(broken)));
+      return Promise.all(tickets.map((found) => this.#decide(found, false, true, undefined, batch).catch(broken)));
     });
   }
 
@@ -148,26 +148,25 @@ export class Gate extends EventTarget {
   }
 
   /** @type {Gate["scan"]} */
-  async #decideReadings(shown, isExit, alternatives) {
-    const decideEach = () => firstGenuine([shown, ...alternatives], (one) => this.#decide(one, isExit));
+  async #decideReadings(shown, isExit, alternatives, admitsLater) {
+    const decideEach = () => firstGenuine([shown, ...alternatives], (one) => this.#decide(one, isExit, admitsLater));
     if (typeof shown !== "string" || claimsOf(shown)) return decideEach();
-    const old = await findOldTicket(this.lists, [shown, ...alternatives]);
+    const old = await findOldTicket(this.lists, [shown, ...alternatives], isExit);
     // Unless it may be an old barcode, other text that a camera sees, such as a boarding pass, is sent nowhere.
     const mayBeBarcode = SERIES_BARCODE.test(shown) || (hasOldBarcodes(this.lists) && !shown.includes(TICKET_PREFIX));
     if (!old && !mayBeBarcode) return { result: "undecided", reason: unreadableReason(shown) };
     // The node also knows the barcodes of other dates, and those imported since the last refresh.
-    const verdict = await (old ? this.#decide(old.code, isExit, old) : decideEach());
+    const verdict = await (old ? this.#decide(old.code, isExit, admitsLater, old) : decideEach());
     return verdict.reason === "forged" ? { ...verdict, reason: "unknown_barcode" } : verdict;
   }
 
-  /** @type {(shown: Parameters<Gate["scan"]>[0], isExit: boolean, old?: OldTicket, batch?: Batch) => Promise<Verdict>} */
-  async #decide(shown, isExit, old, batch) {
+  /** @type {(shown: Parameters<Gate["scan"]>[0], isExit: boolean, admitsLater: boolean, old?: OldTicket, batch?: Batch) => Promise<Verdict>} */
+  async #decide(shown, isExit, admitsLater, old, batch) {
     const { post, clock } = this.lists;
     const code = typeof shown === "string" ? shown : undefined;
     const claims = claimsOf(code ?? "");
     if (claims && claims.office !== post.office.id) return { result: "refused", reason: "not_here" };
-    const chosen = old ? [old.performance] : this.lists.chosen().map(({ id }) => id);
-    if (chosen.length === 0) return { result: "undecided", reason: "no_dates" };
+    if (post.dates.length === 0) return { result: "undecided", reason: "no_dates" };
 
     const { ticket, performance } = typeof shown === "string" ? (claims ?? old ?? { ticket: "", performance: "" }) : shown;
     const attempt = `${isExit} ${code ?? ticket}`;
@@ -175,7 +174,13 @@ export class Gate extends EventTarget {
     const { key, before } = this.#unanswered.get(attempt) ?? { key: randomKey(), before: use };
     const found = typeof shown === "string" ? undefined : shown;
     const proof = code ? { code } : found?.via ? { code: found.via, companion_id: ticket } : { ticket_id: ticket };
-    const form = { ...proof, key, gate: post.gate, is_exit: isExit, performance_ids: chosen };
+    const accepted = this.lists.accepted(isExit);
+    const form = { ...proof, key, gate: post.gate, is_exit: isExit, performance_ids: accepted.includes(performance) ? [performance] : accepted };
+    if (!isExit && !admitsLater && this.lists.isLaterSlot(performance)) {
+      // Staff are not asked about a ticket that would be refused anyway.
+      const expected = await decideAlone(this.lists, { code: code ?? "", claims: claims ?? old ?? found, isExit, atMs, use });
+      if (["admitted", "undecided"].includes(expected.result)) return laterSlot(this.lists, performance, expected.ticket);
+    }
     // A ledger that has not heard of this ticket's last passage would let it in again.
     const asks = !this.isAlone && !this.unsent().some((scan) => scan.ticket === ticket);
     if (asks) this.#unanswered.set(attempt, { key, before });
@@ -195,7 +200,6 @@ export class Gate extends EventTarget {
       this.lastPassage = { form, ticket: id, verdict, atMs, together: batch?.passages };
       batch?.passages.push(this.lastPassage);
     }
-    verdict.isLater = verdict.result === "admitted" && this.lists.isLaterSlot(performance_id);
     if (code && ["admitted", "used"].includes(verdict.result)) {
       verdict.others = companions(this.lists, code, { ticket: id, performance: performance_id }, verdict.ticket?.group);
     }
@@ -333,6 +337,12 @@ function companions({ store, clock }, code, { ticket, performance }, group = [])
     const use = store.uses.rows.get(other.ticket);
     return other.ticket !== ticket && !(use && dayUse(store.manifests.rows.get(performance), use, clock.nowMs()).entries_less_exits > 0);
   });
+}
+
+/** @type {(lists: Lists, performance: string, ticket?: Verdict["ticket"]) => Verdict} The question whether to admit a later slot. */
+export function laterSlot({ post }, performance, ticket) {
+  const { title, starts_at = "" } = post.dates.find(({ id }) => id === performance) ?? {};
+  return { result: "undecided", reason: "later", ticket: { ...ticket, title, starts_at } };
 }
 
 /** @type {(error: unknown) => Verdict} */

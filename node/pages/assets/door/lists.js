@@ -6,14 +6,14 @@ import { downloadManifests, downloadNames } from "./downloads.js";
 /** @import { Line } from "./client.js" */
 /** @import { Change, Store } from "./store.js" */
 
-/** @typedef {{id: string, title: string, hall: string, starts_at: string, ends_at?: string | null, names_expire_at?: string, has_accessible_seats?: boolean, is_cancelled?: boolean}} Performance */
+/** @typedef {{id: string, title: string, hall: string, starts_at: string, ends_at?: string | null, admits_from?: string, admits_until?: string, names_expire_at?: string, has_accessible_seats?: boolean, is_cancelled?: boolean}} Performance */
 /**
  * @typedef {object} Post Where this phone works, and as whom.
  * @property {{key?: string, isAccount?: boolean}} proof
  * @property {{id: string, venue: {name: string, time_zone: string}, you: string, duty: string, may_search: boolean}} office
  * @property {string} gate
  * @property {Performance[]} dates
- * @property {string[]} picked the performances that somebody chose; without any, the door is for today's
+ * @property {string[]} picked the performances that somebody chose; without any, the admission periods decide
  * @property {number} [pickedAtMs]
  */
 /**
@@ -72,7 +72,9 @@ export async function readOffice(line, id, clock) {
     if (!page.next || items.some(({ starts_at }) => Date.parse(starts_at) > office.now_ms + DAY_MS)) break;
     cursor = `&cursor=${page.next}`;
   }
-  return { office, dates: items.map(({ id, title, hall, starts_at, ends_at, names_expire_at, has_accessible_seats, is_cancelled }) => ({ id, title, hall, starts_at, ends_at, names_expire_at, has_accessible_seats, is_cancelled })) };
+  return { office, dates: items.map(({ id, title, hall, starts_at, ends_at, admits_from, admits_until, names_expire_at, has_accessible_seats, is_cancelled }) => {
+    return { id, title, hall, starts_at, ends_at, admits_from, admits_until, names_expire_at, has_accessible_seats, is_cancelled };
+  }) };
 }
 
 /** @type {(store: Store) => Change[]} Everything but what the ledger or the staff have yet to hear of. */
@@ -124,6 +126,11 @@ export function encryptedHolder(names, tag) {
   return Object.values(names?.batches ?? {}).find((batch) => tag in batch)?.[tag];
 }
 
+/** @type {(date: Performance, atMs: number) => boolean} The period comes from node/services/src/door/admission_period.rs. */
+function isInPeriod({ admits_from = "", admits_until = "" }, atMs) {
+  return Date.parse(admits_from) <= atMs && atMs < Date.parse(admits_until);
+}
+
 export class Lists {
   /** When names were last fetched, by the page's timer. */
   #namedAtMs = -Infinity;
@@ -142,17 +149,36 @@ export class Lists {
     this.day = new Intl.DateTimeFormat("en", { timeZone: post.office.venue.time_zone });
   }
 
-  /** The performances that this door is for. */
+  /** The performances whose lists this door has: the selected ones, or else today's. */
   chosen() {
+    const pinned = this.pinned();
+    if (pinned.length > 0) return pinned;
+    return this.post.dates.filter((date) => this.#isCurrent(date) || isInPeriod(date, this.clock.nowMs()));
+  }
+
+  /** The performances that staff have selected, while that choice holds. */
+  pinned() {
     const { dates, picked, pickedAtMs = 0 } = this.post;
+    const holds = (/** @type {Performance} */ date) => this.clock.nowMs() < Math.max(Date.parse(date.starts_at), pickedAtMs) + PICKED_MS;
+    return dates.filter((date) => picked.includes(date.id) && (holds(date) || this.#isCurrent(date)));
+  }
+
+  /** @type {(isExit: boolean) => string[]} The ids of the performances whose tickets this door accepts now. */
+  accepted(isExit) {
+    const pinned = this.pinned();
+    if (pinned.length > 0) return pinned.map(({ id }) => id);
+    // During an upgrade, the venue's node may send no periods.
+    const admits = (/** @type {Performance} */ date) => (date.admits_from ? isInPeriod(date, this.clock.nowMs()) : this.#isCurrent(date));
+    return this.post.dates.filter((date) => isExit || admits(date)).map(({ id }) => id);
+  }
+
+  /** @type {(date: Performance) => boolean} Whether a performance is today's, or is running. */
+  #isCurrent({ starts_at, ends_at }) {
     const nowMs = this.clock.nowMs();
-    const today = this.day.format(nowMs - NIGHT_MS);
-    const isToday = (/** @type {number} */ ms) => Math.abs(ms - nowMs) < NEAR_MS || this.day.format(ms - NIGHT_MS) === today;
-    const holds = (/** @type {number} */ ms) => nowMs < Math.max(ms, pickedAtMs) + PICKED_MS || isToday(ms);
-    /** @type {(date: Performance) => boolean} */
-    const isRunning = ({ starts_at, ends_at }) => Date.parse(starts_at) <= nowMs && nowMs < Date.parse(ends_at ?? starts_at) + NEAR_MS;
-    const pinned = dates.filter((date) => picked.includes(date.id) && (holds(Date.parse(date.starts_at)) || isRunning(date)));
-    return pinned.length > 0 ? pinned : dates.filter((date) => isToday(Date.parse(date.starts_at)) || isRunning(date));
+    const startMs = Date.parse(starts_at);
+    if (startMs - NEAR_MS < nowMs && nowMs < Date.parse(ends_at ?? starts_at) + NEAR_MS) return true;
+    // Formatting is slow, and most performances are days away.
+    return Math.abs(startMs - nowMs) < 2 * DAY_MS && this.day.format(startMs - NIGHT_MS) === this.day.format(nowMs - NIGHT_MS);
   }
 
   /**

@@ -18,9 +18,11 @@ export async function decideAlone(lists, shown) {
   const { code, claims, isExit, use } = shown;
   const { manifests, names } = lists.store;
   if (!claims) return crypto.subtle && lists.asOfMs() ? { result: "refused", reason: "forged" } : { result: "undecided", reason: "no_lists" };
+  const isAccepted = lists.accepted(isExit).includes(claims.performance);
   if ("keyNumber" in claims) {
     if (!(await checksSignatures())) return { result: "undecided", reason: "no_signatures" };
-    if (manifests.rows.size === 0) return { result: "undecided", reason: "no_lists" };
+    // On a day without performances, the phone has downloaded no keys.
+    if (manifests.rows.size === 0) return isAccepted ? { result: "undecided", reason: "no_lists" } : { result: "refused", reason: "other_date" };
     const { keys } = manifests.all().reduce((one, other) => (one.now_ms > other.now_ms ? one : other));
     if (!(await isSigned(code, keys[claims.keyNumber]))) return { result: "refused", reason: "forged" };
   }
@@ -30,7 +32,7 @@ export async function decideAlone(lists, shown) {
   // A box office lists the seats of other nodes' codes under the ticket's id.
   const bearer = "seat" in claims ? claims.seat : ((await decrypt(code)) ?? (await decrypt(claims.ticket)));
   const ticket = { title: date?.title, starts_at: date?.starts_at ?? new Date(claims.startsAtMs ?? 0).toISOString(), ...bearer };
-  if (!lists.chosen().some(({ id }) => id === claims.performance)) return { result: "refused", reason: "other_date", ticket };
+  if (!isAccepted) return { result: "refused", reason: "other_date", ticket };
   const manifest = manifests.rows.get(claims.performance);
   if (!manifest) return { result: "undecided", reason: "no_lists", ticket };
 

@@ -8,6 +8,7 @@ import { Camera } from "./camera.js";
 import { TICKET_CODE, checksSignatures } from "./codes.js";
 import { Failed } from "./client.js";
 import { button, dotted, icon, notice, update, when } from "./components.js";
+import { laterSlot } from "./gate.js";
 import { keepPage, persist, stayAwake } from "./phone.js";
 import { objections, stranded } from "./reports.js";
 import { Search } from "./search.js";
@@ -75,14 +76,25 @@ export class Scanning {
     this.#draw();
   }
 
-  /** @param {Parameters<Gate["scan"]>} scan */
-  #scan(...scan) {
-    return this.#decide(async () => this.#answer.show(await this.#gate.scan(...scan)));
+  /** @type {(shown: Parameters<Gate["scan"]>[0], isExit: boolean, alternatives?: string[]) => Promise<void>} */
+  #scan(shown, isExit, alternatives) {
+    return this.#decide(async () => {
+      const verdict = await this.#gate.scan(shown, isExit, alternatives);
+      if (verdict.reason !== "later") this.#answer.show(verdict);
+      else if (await this.#answer.confirmLater(verdict)) this.#answer.show(await this.#gate.scan(shown, isExit, alternatives, true));
+    });
   }
 
   /** @param {import("./gate.js").Found[]} tickets */
   #scanAll(tickets) {
-    return this.#decide(async () => this.#answer.showAll(await this.#gate.scanAll(tickets)));
+    const { lists } = this.#gate;
+    const [{ performance, via }] = tickets;
+    // The companions of a scanned ticket need no second confirmation.
+    const isLater = !via && lists.isLaterSlot(performance);
+    return this.#decide(async () => {
+      if (isLater && !(await this.#answer.confirmLater(laterSlot(lists, performance)))) return;
+      this.#answer.showAll(await this.#gate.scanAll(tickets));
+    });
   }
 
   /** @param {() => Promise<void>} answer */

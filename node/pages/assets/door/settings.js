@@ -15,8 +15,10 @@ export function settings(gate, close, leave) {
   const { lists } = gate;
   const { office, dates } = lists.post;
   const chosen = lists.chosen().map(({ id }) => id);
+  // Checking today's performances would select them, and so turn off their admission periods.
+  const pinned = lists.pinned().map(({ id }) => id);
   const choices = dates.map(({ id, title, hall, starts_at }) => {
-    return choice({ name: "date", value: id, checked: chosen.includes(id) }, title, dotted(when(lists, starts_at), hall));
+    return choice({ name: "date", value: id, checked: pinned.includes(id) }, title, dotted(when(lists, starts_at), hall));
   });
   const later = choices.splice(Math.max(DATES_SHOWN, dates.findIndex(({ id }) => id === chosen.at(-1)) + 1));
 

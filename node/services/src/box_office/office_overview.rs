@@ -1,5 +1,6 @@
 //! A box office and its performances: the data that a till or scanner loads first.
 
+use std::ops::Range;
 use std::sync::Arc;
 
 use marquee_cluster::replica::Failure;
@@ -13,7 +14,7 @@ use marquee_state::catalog::entity::{Performance, Venue};
 use super::staff_access::{AuthorizedStaff, StaffPermission, authorize, require_venue};
 use super::{Parsed, office_level, read_ledger, run_blocking};
 use crate::catalog::hall::HallMap;
-use crate::door::scanning;
+use crate::door::{admission_period, scanning};
 use crate::sales::PerformanceDetails;
 use crate::{NodeServices, Problem, RequestContext};
 
@@ -45,6 +46,8 @@ pub struct OfferedPerformance {
     pub remaining: QuantityLimits,
     /// The door rules in effect.
     pub admission: AdmissionRules,
+    /// The [admission period](admission_period), in Unix milliseconds.
+    pub period: Range<u64>,
     /// The number of tickets that the venue's tills can still sell. `None` at a branch.
     pub free: Option<u32>,
 }
@@ -87,8 +90,9 @@ pub async fn list_performances(
         let map = context.selling().seat_map(performance)?;
         let (rules, remaining) = offered_at(context.node(), office, performance)?;
         let admission = scanning::rules(context.replica(), office, Some(performance.id))?;
+        let period = admission_period::for_rules(context.replica(), performance, &admission);
         let free = if office.is_venue_office() { free_tickets(context.node(), performance) } else { None };
-        offered.push(OfferedPerformance { details, map, rules, remaining, admission, free });
+        offered.push(OfferedPerformance { details, map, rules, remaining, admission, period, free });
     }
     Ok((offered, listed.last().copied().filter(|_last| listed.len() == limit)))
 }

@@ -11,6 +11,7 @@ use marquee_ledger::door::{Denial, GatePassage, Scan, ScanResult, ScanUndo, Visi
 use marquee_ledger::packages::SubscriptionTicket;
 use marquee_ledger::{OfficeId, PerformanceId, Refusal, RequestKey, TicketId};
 
+use super::admission_period::ScanScope;
 use super::tickets::{DoorTicket, companion_claims};
 use super::{old_barcodes, scanning};
 use crate::box_office::staff_access::{AuthorizedStaff, StaffPermission, authorize};
@@ -31,7 +32,7 @@ pub struct ScanRequest {
     pub gate: Option<String>,
     /// Whether the attendee is leaving.
     pub is_exit: bool,
-    /// The performances that the door admits to. Empty stands for today's.
+    /// The performances that the door admits to. If it is empty, their admission periods decide.
     pub performances: Vec<PerformanceId>,
     /// The scanner's own idempotency key.
     pub key: Option<String>,
@@ -194,9 +195,7 @@ async fn process_scan(
     {
         holder.remove_personal_data();
     }
-    if passed_at_ms.is_none()
-        && !scanning::admits_performance(node.replica(), &request.performances, performance)
-    {
+    if passed_at_ms.is_none() && !request.scope(node).accepts(node.replica(), performance)? {
         return Ok(request.refuse(Denial::OtherDate, shown));
     }
     let by = worker.name.clone();
@@ -223,6 +222,11 @@ impl ScanRequest {
         }
     }
 
+    fn scope(&self, node: &dyn NodeServices) -> ScanScope<'_> {
+        let at_ms = self.passed_at_ms.unwrap_or(u64::MAX).min(node.replica().now_ms());
+        ScanScope { named: &self.performances, is_exit: self.is_exit, at_ms }
+    }
+
     fn old_barcode(&self) -> Option<&str> {
         self.code.as_deref().map(str::trim).filter(|code| TicketClaims::parse_unverified(code).is_none())
     }
@@ -239,8 +243,8 @@ impl ScanRequest {
             node.replica(),
             office,
             barcode,
-            &self.performances,
-            self.passed_at_ms,
+            self.scope(node),
+            self.passed_at_ms.is_some(),
         )?;
         Ok(claims.ok_or_else(|| self.denial_without_ticket()))
     }

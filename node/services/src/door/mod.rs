@@ -1,5 +1,6 @@
 //! Door rules, scans, attendance, and the lists with which scanners work offline.
 
+pub mod admission_period;
 pub mod admission_window;
 pub mod attendance;
 pub mod check_ins;

@@ -6,41 +6,54 @@ use marquee_ledger::imports::{MAX_TEXT_BYTES, OLD_BARCODE_SERIAL};
 use marquee_ledger::{OfficeId, PerformanceId};
 use ring::digest::{SHA256, digest};
 
-use super::scanning::{ADMISSION_WINDOW_MS, admits_performance};
+use super::admission_period::ScanScope;
 use crate::box_office::{read_ledger, staff};
 use crate::tickets::codes::TicketClaims;
 
-/// Returns the claims with which an old barcode is scanned at a door for the performances `named`, or for today's if
-/// that is empty. `passed_at_ms` is the time of an offline scan.
+/// The performances that start within this time are searched first. It covers the longest program day.
+const LOOKAHEAD_MS: u64 = 25 * 3_600_000;
+
+/// Returns the claims with which an old barcode is scanned. `is_offline` is set for an uploaded scan.
 ///
-/// A season pass has one barcode for several performances. Among the door's, a valid imported ticket is preferred, and then
-/// the nearest start. Use is ignored, so that a second scan does not spend the next ticket. If the door's performances
+/// A season pass has one barcode for several performances, among which [`preference`] chooses. If the door's performances
 /// lack the barcode, an online scan gets any upcoming ticket, which the door refuses with its date.
 pub(super) fn find_claims(
     replica: &Replica,
     office: OfficeId,
     barcode: &str,
-    named: &[PerformanceId],
-    passed_at_ms: Option<u64>,
+    scope: ScanScope<'_>,
+    is_offline: bool,
 ) -> Result<Option<TicketClaims>, Failure> {
     if barcode.len() > MAX_TEXT_BYTES {
         return Ok(None);
     }
-    let at_ms = passed_at_ms.unwrap_or(u64::MAX).min(replica.now_ms());
+    let ScanScope { named, at_ms, .. } = scope;
     let at_door = if named.is_empty() {
-        unfinished_performances(replica, office, at_ms, at_ms + ADMISSION_WINDOW_MS)
+        unfinished_performances(replica, office, at_ms, at_ms + LOOKAHEAD_MS)
     } else {
         named.iter().copied().filter(|id| id.office() == office).collect()
     };
     let mut found = find_tickets(replica, barcode, &at_door)?;
-    if found.is_empty() && passed_at_ms.is_none() {
+    if found.is_empty() && !is_offline {
         found = find_tickets(replica, barcode, &unfinished_performances(replica, office, at_ms, u64::MAX))?;
     }
-    let best = found.into_iter().min_by_key(|Candidate { claims, is_preferred }| {
-        let is_other_date = passed_at_ms.is_none() && !admits_performance(replica, named, claims.performance);
-        (is_other_date, !*is_preferred, claims.starts_at_ms.abs_diff(at_ms))
-    });
-    Ok(best.map(|candidate| candidate.claims))
+    let mut ranked = Vec::with_capacity(found.len());
+    for Candidate { claims, is_preferred } in found {
+        let is_accepted = scope.accepts(replica, claims.performance)?;
+        ranked.push((preference(is_accepted, is_preferred, claims.starts_at_ms, at_ms), claims));
+    }
+    Ok(ranked.into_iter().min_by_key(|(rank, _claims)| *rank).map(|(_rank, claims)| claims))
+}
+
+/// Returns the sort key of one of a barcode's tickets. First comes a performance that the door accepts, then a valid imported
+/// ticket, and then the nearest start. Use is ignored, so that a second scan does not spend the next ticket.
+pub(super) const fn preference(
+    is_accepted: bool,
+    is_preferred: bool,
+    starts_at_ms: u64,
+    at_ms: u64,
+) -> (bool, bool, u64) {
+    (!is_accepted, !is_preferred, starts_at_ms.abs_diff(at_ms))
 }
 
 /// Returns the digest under which a door's manifest lists a barcode. A short barcode can be guessed from it, so the

@@ -12,13 +12,14 @@ use marquee_ledger::door::{ScanUndo, TicketAttendance};
 use marquee_ledger::{PerformanceId, TicketId};
 use marquee_state::organizations::{Permission, Resource};
 
-use super::scanning::{ADMISSION_WINDOW_MS, undo_scan};
+use super::scanning::undo_scan;
 use crate::box_office::{read_ledger, staff};
 use crate::sales::SalesError;
 use crate::{Problem, RequestContext};
 
 /// The number of tickets whose scans are undone at the same time.
 const CONCURRENT_TICKETS: usize = 128;
+const HALF_DAY_MS: u64 = 12 * 3_600_000;
 
 /// The result of [`undo_scans_before`].
 #[derive(Debug, Clone, Copy)]
@@ -36,7 +37,7 @@ pub fn earlier_date_end_ms(replica: &Replica, performance: PerformanceId) -> Res
     let known = read_ledger(replica, |ledger| ledger.performance(performance))?;
     Ok(known.filter(|known| known.status == PerformanceStatus::Scheduled).and_then(|known| {
         let rescheduled_at_ms = known.terms.last_rescheduling()?.bought_before_ms;
-        let end_ms = rescheduled_at_ms.max(known.terms.starts_at_ms.saturating_sub(ADMISSION_WINDOW_MS));
+        let end_ms = rescheduled_at_ms.max(known.terms.starts_at_ms.saturating_sub(HALF_DAY_MS));
         (replica.now_ms() < known.terms.occupancy?.until_ms).then_some(end_ms)
     }))
 }

@@ -8,12 +8,10 @@ use marquee_cluster::replica::{Failure, Replica};
 use marquee_compile_once::compile_once;
 use marquee_ledger::box_office::till::{DeskCommand, DoorNote};
 use marquee_ledger::box_office::{OfficeCommand, OfficeOutcome};
-use marquee_ledger::catalog::terms::PerformanceStatus;
 use marquee_ledger::door::{AdmissionRules, Denial, DoorCommand, Scan, ScanResult, ScanUndo};
 use marquee_ledger::orders::order::TicketStatus;
 use marquee_ledger::store::read::Reader;
 use marquee_ledger::{FatalError, OfficeId, OrderId, PerformanceId, Refusal, RequestKey, TicketId};
-use marquee_state::catalog::entity::Schedule;
 use marquee_state::catalog::program_day;
 use marquee_state::organizations::{Permission, Resource};
 use ring::aead::{AES_256_GCM, Aad, LessSafeKey, NONCE_LEN, Nonce, UnboundKey};
@@ -21,14 +19,10 @@ use ring::digest::{SHA256, digest};
 
 use super::admission_window;
 use crate::box_office::staff_access::{StaffPermission, authorize, require_manager, require_venue};
-use crate::box_office::{Parsed, office_level, read_ledger, staff, submit_action};
+use crate::box_office::{Parsed, read_ledger, staff, submit_action};
 use crate::sales::{SalesError, unexpected_outcome};
 use crate::tickets::codes::{TicketClaims, TicketKeys};
 use crate::{Problem, RequestContext};
-
-/// A scanner that is not assigned to specific performances accepts tickets for those that start within this
-/// time before or after now, and for those that are running.
-pub(super) const ADMISSION_WINDOW_MS: u64 = 12 * 3_600_000;
 
 /// Like [`rules`], for staff who may scan.
 pub fn read_rules(
@@ -140,37 +134,6 @@ pub(super) fn is_newer_than_ledger(ledger: &Reader<'_>, claims: &TicketClaims) -
     };
     let ticket = claims.ticket.index().and_then(|index| order.tickets.get(usize::from(index)));
     Ok(ticket.is_some_and(|ticket| ticket.status == TicketStatus::Pending || ticket.serial < claims.serial))
-}
-
-/// Returns whether a scanner accepts tickets for `performance`. The performance must be in `named`, or be one
-/// of today's performances if `named` is empty. On a day without performances, any is accepted.
-pub(super) fn admits_performance(
-    replica: &Replica,
-    named: &[PerformanceId],
-    performance: PerformanceId,
-) -> bool {
-    if !named.is_empty() {
-        return named.contains(&performance);
-    }
-    let now_ms = replica.now_ms();
-    let level = office_level(replica, performance.office());
-    let is_today = |schedule: &Schedule| {
-        schedule.starts_at_ms.abs_diff(now_ms) <= ADMISSION_WINDOW_MS
-            || (schedule.known_end_ms().is_some()
-                && (schedule.starts_at_ms..=schedule.default_closing_ms(level)).contains(&now_ms))
-    };
-    let schedule =
-        replica.catalog_cache().read().performance_or_draft(performance).map(|known| known.schedule);
-    if schedule.as_ref().is_some_and(is_today) {
-        return true;
-    }
-    let Some(venue) = staff::office_venue(replica, performance.office()) else { return true };
-    let catalog = replica.catalog_cache().read();
-    let mut candidates = catalog
-        .unfinished_at_venue(venue.id, now_ms)
-        .filter(|other| catalog.is_published(other))
-        .take_while(|other| other.schedule.starts_at_ms < now_ms + ADMISSION_WINDOW_MS);
-    !candidates.any(|other| other.status == PerformanceStatus::Scheduled && is_today(&other.schedule))
 }
 
 /// Returns the starts of `count` consecutive program days in `zone`, in Unix milliseconds. The first is the day that

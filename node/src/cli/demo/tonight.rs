@@ -31,7 +31,7 @@ const FIRST_HOUR: i8 = 19;
 const SLOT_MS: u64 = 15 * 60_000;
 /// The time that a visitor has to buy a ticket, however late the demo starts.
 const LEAD_MS: u64 = 4 * SLOT_MS;
-const TICKETS_PER_DAY: usize = 4;
+const TICKETS_PER_SCREENING: usize = 4;
 const TICKET_DAYS: usize = 7;
 
 /// Schedules the double features, unless the cinema still has a screening tonight.
@@ -67,10 +67,11 @@ pub(super) async fn add_screenings(node: &Node) -> Result<(), CliError> {
     Ok(())
 }
 
-/// Books the last screening of each coming day, so that a demo that keeps running still has a ticket to scan.
+/// Books each coming day's screenings on the screen that closes the day. A demo that keeps running then always has a ticket
+/// that is not for a later slot.
 pub(super) async fn add_tickets(node: &Node) -> Result<(), CliError> {
     let replica = &node.app().replica;
-    let mut last_by_day = BTreeMap::new();
+    let mut by_day = BTreeMap::<_, Vec<_>>::new();
     {
         let catalog = replica.catalog_cache().read();
         let cinema = find_cinema(&catalog)?.id;
@@ -79,17 +80,22 @@ pub(super) async fn add_tickets(node: &Node) -> Result<(), CliError> {
             let Schedule { starts_at_ms, on_sale_from_ms, on_sale_until_ms, .. } = screening.schedule;
             let is_on_sale = (on_sale_from_ms..on_sale_until_ms).contains(&replica.now_ms());
             if is_on_sale && screening.status == PerformanceStatus::Scheduled {
-                last_by_day.insert(program_day::at(&zone, starts_at_ms), screening.id);
+                let day = program_day::at(&zone, starts_at_ms);
+                by_day.entry(day).or_default().push((screening.hall, screening.id));
             }
         }
     }
-    let orders = last_by_day.into_values().take(TICKET_DAYS).map(|performance| {
+    let screenings = by_day.into_values().take(TICKET_DAYS).flat_map(|day| {
+        let last_hall = day.last().map(|(hall, _id)| *hall);
+        day.into_iter().filter(move |(hall, _id)| Some(*hall) == last_hall)
+    });
+    let orders = screenings.map(|(_hall, performance)| {
         let secret = random_secret();
         let holder = Holder::Guest(random_secret().0);
         let hold = HoldRequest {
             performance,
             holder,
-            selection: best_seats(TICKETS_PER_DAY),
+            selection: best_seats(TICKETS_PER_SCREENING),
             secret,
             options: None,
         };

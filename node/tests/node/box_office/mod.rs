@@ -138,9 +138,20 @@ impl OfficeClient {
             .take()
     }
 
-    /// Submits a scan and returns the reason for refusal if there is one, otherwise the result.
+    /// Submits a scan and returns its verdict. The fixtures' performances are days away, so a scan that names none is
+    /// repeated at a door for its ticket's performance.
+    pub(crate) async fn check_in(&self, mut scan: Value) -> Value {
+        let verdict = self.post("checkins", scan.clone()).await;
+        if verdict["reason"] != "other_date" || scan.get("performance_ids").is_some() {
+            return verdict;
+        }
+        scan["performance_ids"] = json!([verdict["ticket"]["performance_id"]]);
+        self.post("checkins", scan).await
+    }
+
+    /// Like [`check_in`](Self::check_in), and returns the reason for refusal if there is one, otherwise the result.
     pub(crate) async fn scan(&self, scan: Value) -> String {
-        let verdict = self.post("checkins", scan).await;
+        let verdict = self.check_in(scan).await;
         expect_str(verdict.get("reason").unwrap_or(&verdict["result"])).to_owned()
     }
 }

@@ -74,8 +74,9 @@ async fn old_and_new_code_share_one_admission() {
     assert_eq!(clerk.scan(json!({"code": "4711000001"})).await, "forged");
     for barcode in BARCODES {
         let (booking, _token) = booking_of(&show, barcode).await;
-        let new = json!({"code": booking["tickets"][0]["code"]});
-        let scans = json!({"scans": [{"code": format!("{barcode}\r\n")}, new, {"code": barcode}]});
+        let codes = [json!(format!("{barcode}\r\n")), booking["tickets"][0]["code"].clone(), json!(barcode)];
+        let scans = codes.map(|code| json!({"code": code, "performance_ids": [show.performance]}));
+        let scans = json!({"scans": scans});
         let verdicts = clerk.post("checkins/batch", scans).await;
         let results = [0_usize, 1, 2].map(|nth| expect_str(&verdicts["items"][nth]["result"]));
         assert_eq!(results, ["admitted", "used", "used"], "{barcode}");
@@ -148,14 +149,14 @@ async fn barcode_unlocks_neither_personal_data_nor_the_new_code() {
     let phone = organizer.set_up_device(office, json!({"name": "Phone", "duty": "scanner"})).await;
     let barcode = BARCODES[0];
     let door = format!("performances/{}/door", show.performance);
-    let verdict = phone.post("checkins", json!({"code": barcode})).await;
+    let verdict = phone.check_in(json!({"code": barcode})).await;
     assert_eq!(verdict["result"], "admitted");
     let manifest = phone.get(&door).await;
     let received = format!("{verdict}{manifest}");
     for secret in ["Olga Olsen", "olga@", "MQ1.", barcode] {
         assert!(!received.contains(secret), "{secret} in {received}");
     }
-    assert_eq!(clerk.post("checkins", json!({"code": barcode})).await["ticket"]["name"], "Olga Olsen");
+    assert_eq!(clerk.check_in(json!({"code": barcode})).await["ticket"]["name"], "Olga Olsen");
 
     let (booking, token) = booking_of(&show, barcode).await;
     let ticket = format!("/v1/tickets/{}", expect_str(&verdict["ticket"]["id"]));

@@ -1,6 +1,7 @@
 //! Scanners at the gates.
 
 use futures_util::future::join_all;
+use jiff::Timestamp;
 use marquee_config::Settings;
 use marquee_ledger::door::AdmissionRules;
 use marquee_services::door::scanning::set_rules;
@@ -27,9 +28,8 @@ async fn concurrent_scans_admit_a_ticket_once() {
         "other_date"
     );
 
-    let scans = (0..12).map(|gate| {
-        organizer.post("checkins", json!({"code": format!("{code}\r\n"), "gate": gate.to_string()}))
-    });
+    let scans = (0..12)
+        .map(|gate| organizer.check_in(json!({"code": format!("{code}\r\n"), "gate": gate.to_string()})));
     let verdicts = join_all(scans).await;
     let gate = verdicts.iter().position(|verdict| verdict["result"] == "admitted").unwrap();
     let used = verdicts.iter().filter(|verdict| {
@@ -37,6 +37,28 @@ async fn concurrent_scans_admit_a_ticket_once() {
     });
     assert_eq!(used.count(), 11, "{verdicts:#?}");
     assert_eq!(verdicts[gate]["ticket"]["name"], "Zoë Müller");
+    show.close().await;
+}
+
+#[tokio::test]
+async fn scan_without_performances_admits_only_in_the_admission_period() {
+    let (show, office, organizer, clerk) = set_up_box_office(Settings::default()).await;
+    let booking = clerk.sell(office, show.performance, 2).await;
+    let code = |index: usize| &booking["tickets"][index]["code"];
+    let early = clerk.post("checkins", json!({"code": code(0)})).await;
+    assert_eq!(early["reason"], "other_date", "the performance is in two days");
+
+    let uploaded = json!({"code": code(1), "at": "2099-01-01T00:00:00Z"});
+    assert_eq!(clerk.post("checkins", uploaded).await["result"], "admitted");
+    assert_eq!(clerk.post("checkins", json!({"code": code(1), "is_exit": true})).await["result"], "left");
+
+    let rules = format!("offices/{office}/rules");
+    organizer.send_ok("PUT", &rules, json!({"opens_minutes_before": 3 * 24 * 60})).await;
+    assert_eq!(clerk.post("checkins", json!({"code": code(0)})).await["result"], "admitted");
+    let listed = clerk.get(&format!("offices/{office}/performances")).await["items"][0].take();
+    let second = |field: &str| expect_str(&listed[field]).parse::<Timestamp>().unwrap().as_second();
+    assert_eq!(second("starts_at") - second("admits_from"), 3 * 86_400);
+    assert!(second("admits_until") > second("starts_at"), "{listed}");
     show.close().await;
 }
 
@@ -119,7 +141,7 @@ async fn one_code_checks_in_only_the_tickets_that_its_buyer_holds() {
         show.post(&transfer, &buyer, &json!({"email": "gus@example.com", "name": "Gus"})).await.status,
         200
     );
-    let verdict = scanner.post("checkins", json!({"code": tickets[0]["code"]})).await;
+    let verdict = scanner.check_in(json!({"code": tickets[0]["code"]})).await;
     let run = |from: u8, to: u8| json!({"from": from, "to": to, "category": 0, "serial": 0});
     assert_eq!(verdict["ticket"]["group"], json!([run(0, 1), run(3, 3)]));
 

@@ -253,11 +253,11 @@ async fn offline_box_office_leaves_tickets_sold_after_a_promotion_to_the_scanner
     let clerk = OfficeClient { at: fair.trio.town.address(BOX_OFFICE_NODE), ..clerk };
     let mut scanner = Scanner::new(clerk.clone(), performance);
     scanner.refresh().await;
-    assert_eq!(clerk.post("checkins", json!({"code": earlier})).await.get("is_inconclusive"), None);
+    assert_eq!(clerk.check_in(json!({"code": earlier})).await.get("is_inconclusive"), None);
     let passed = json!({"code": later, "key": "1", "at": "2099-01-01T00:00:00Z"});
     let companion = json!({"code": later, "companion_id": ticket["id"]});
     for scan in [json!({"code": later}), companion, passed.clone()] {
-        let verdict = clerk.post("checkins", scan).await;
+        let verdict = clerk.check_in(scan).await;
         assert_eq!((&verdict["reason"], &verdict["is_inconclusive"]), (&json!("unknown"), &json!(true)));
     }
 

@@ -478,7 +478,8 @@ async fn only_staff_return_used_tickets_and_see_the_door_records() {
     let kept_off_sale = Booking::buy_online(&show, [0, 1], "card_ok").await;
     let freed = Booking::buy_online(&show, [2, 3], "card_ok").await;
     for booking in [&kept_off_sale, &freed] {
-        let scan = json!({"code": booking.placed["tickets"][0]["code"], "gate": "North"});
+        let code = &booking.placed["tickets"][0]["code"];
+        let scan = json!({"code": code, "gate": "North", "performance_ids": [show.performance]});
         assert_eq!(expect_ok(&as_organizer(&show, "POST", "/v1/checkins", scan).await)["result"], "admitted");
     }
     let order = freed.read_as_buyer().await;

@@ -92,12 +92,13 @@ door-group-result = { $admitted } von { $count } eingelassen
 door-ticket-number = Ticket { $number }
 door-found-offline = Offline lassen sich nur die Gästeliste und personalisierte Tickets durchsuchen.
 door-later = Späteres Zeitfenster
-door-later-advice = Eingelassen, aber das Ticket gilt für { $time }.
+door-later-advice = Das Ticket gilt für { $time }. Der Einlass ist noch nicht erfasst.
+door-later-admit = Trotzdem einlassen
 
 door-settings = Einstellungen
 door-done = Fertig
 door-dates = Vorstellungen an diesem Einlass
-door-dates-hint = Ohne Auswahl gelten alle heutigen.
+door-dates-hint = Ohne Auswahl gelten Tickets für die heutigen Vorstellungen, bis im selben Saal die nächste ansteht.
 door-dates-none = Diese Spielstätte hat keine kommenden Vorstellungen.
 door-dates-later = Spätere Vorstellungen
 door-dates-count = { $count ->

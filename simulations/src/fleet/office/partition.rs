@@ -108,7 +108,7 @@ pub async fn sell_during_partition(
     let (mut tickets, of_branch, ()) = tokio::try_join!(
         sell_all(own, performance, sizes.sales - allotted, span, &audience),
         sell_all(other, performance, allotted, span, &audience),
-        gates.admit(queue, sizes.scans, span),
+        gates.admit(performance, queue, sizes.scans, span),
     )?;
     let known = gates.alone.get(&format!("/v1/performances/{performance}/door/count")).await?;
     ensure!(
@@ -171,6 +171,7 @@ struct Gates {
 impl Gates {
     async fn admit(
         &mut self,
+        performance: &str,
         mut queue: UnboundedReceiver<String>,
         scans: u32,
         span: WorkPeriod,
@@ -185,7 +186,7 @@ impl Gates {
                 (queue.recv().await.context("no tickets left to scan")?, "admitted")
             };
             if let Some(scanner) = self.connected.get_mut(nth as usize % 3) {
-                self.misjudged += usize::from(check_in(scanner, &code).await? != due);
+                self.misjudged += usize::from(check_in(scanner, performance, &code).await? != due);
                 inside = code;
             } else {
                 let at = jiff::Timestamp::now().to_string();

@@ -78,7 +78,8 @@ pub async fn measure(fleet: &mut Fleet, seats: u32, scans_per_second: u32) -> an
         tickets.push(till.sell(&house.performance).await?);
     }
     let lanes = std::array::from_fn(|_lane| scanner.for_node(at));
-    let waits = scan_all(lanes, &tickets, Duration::from_secs(1) / scans_per_second).await?;
+    let waits =
+        scan_all(lanes, &house.performance, &tickets, Duration::from_secs(1) / scans_per_second).await?;
     let check_in_ms =
         [50, 99, 100].map(|percent| waits[(waits.len() * percent).div_ceil(100) - 1].as_secs_f64() * 1e3);
 
@@ -107,7 +108,7 @@ pub async fn measure(fleet: &mut Fleet, seats: u32, scans_per_second: u32) -> an
         tickets.push(till.sell(&house.performance).await.context(after)?);
         let sale_ms = began.elapsed().as_millis();
         for (ticket, due) in tickets.iter().rev().zip(["admitted", "used"]) {
-            let said = check_in(&mut scanner, &ticket.code).await.context(after)?;
+            let said = check_in(&mut scanner, &house.performance, &ticket.code).await.context(after)?;
             ensure!(said == due, "{after}: a scan returned {said} instead of {due}");
         }
         let queued_ms =
@@ -132,6 +133,7 @@ pub async fn measure(fleet: &mut Fleet, seats: u32, scans_per_second: u32) -> an
 /// in ascending order.
 async fn scan_all(
     lanes: [Client; SCAN_CONNECTIONS],
+    performance: &str,
     tickets: &[Ticket],
     every: Duration,
 ) -> anyhow::Result<Vec<Duration>> {
@@ -141,7 +143,7 @@ async fn scan_all(
         for (nth, ticket) in (0_u32..).zip(tickets).skip(lane).step_by(SCAN_CONNECTIONS) {
             let due = began + every * nth;
             sleep_until(due).await;
-            let said = check_in(&mut scanner, &ticket.code).await?;
+            let said = check_in(&mut scanner, performance, &ticket.code).await?;
             ensure!(said == "admitted", "scanning a valid ticket returned {said}");
             waits.push(due.elapsed());
         }

@@ -171,9 +171,10 @@ impl SalesChannel {
     }
 }
 
-/// Scans a code and returns the result.
-pub(super) async fn check_in(scanner: &mut Client, code: &str) -> anyhow::Result<String> {
-    string_at(&scanner.post("/v1/checkins", &json!({"code": code})).await?, "/result")
+/// Scans a code at a door for `performance`, and returns the result.
+pub(super) async fn check_in(scanner: &mut Client, performance: &str, code: &str) -> anyhow::Result<String> {
+    let scan = json!({"code": code, "performance_ids": [performance]});
+    string_at(&scanner.post("/v1/checkins", &scan).await?, "/result")
 }
 
 /// Orders a hold and returns the booking once it is paid.

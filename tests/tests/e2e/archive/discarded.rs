@@ -41,8 +41,14 @@ fn first_code(order: &Value) -> Value {
     order["tickets"][0]["code"].clone()
 }
 
+/// Scans a code at a door for its performance. That is days away, so the first scan only reveals its id.
 async fn admits(organizer: &Client, code: &Value) -> bool {
-    let scan = json!({"code": code, "gate": "Main"});
+    let mut scan = json!({"code": code, "gate": "Main"});
+    let verdict = organizer.post("/v1/checkins", &scan).await.expect_status(200);
+    if verdict["reason"] != "other_date" {
+        return verdict["result"] == "admitted";
+    }
+    scan["performance_ids"] = json!([verdict["ticket"]["performance_id"]]);
     organizer.post("/v1/checkins", &scan).await.expect_status(200)["result"] == "admitted"
 }
 

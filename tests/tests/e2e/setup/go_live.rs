@@ -103,7 +103,7 @@ async fn going_live_keeps_the_catalog_and_deletes_sandbox_sales() {
     let link = format!("/v1/bookings/{}", resource_id(&order));
     let token = order["token"].as_str().unwrap();
     assert_eq!(guest.send(Method::GET, &link, &[("x-order-token", token)], None).await.status, 404);
-    let scan = json!({"code": order["tickets"][0]["code"], "gate": "Main"});
+    let scan = json!({"code": order["tickets"][0]["code"], "performance_ids": [venue.performance]});
     assert_eq!(organizer.post("/v1/checkins", &scan).await.expect_status(200)["reason"], "unknown");
     let door =
         organizer.get(&format!("/v1/performances/{}/door", venue.performance)).await.expect_status(200);

@@ -13,13 +13,13 @@ use axum::http::header;
 use axum::response::Response;
 use marquee_http::extract::Query;
 use marquee_ledger::{OfficeId, OrganizationId, PackageId, PerformanceId, VenueId};
+use marquee_services::door::admission_period;
 use marquee_services::door::order_status::find_unused_tickets;
 use marquee_services::organizations::storefronts::{event_path, storefront_path};
 use marquee_services::packages::public_packages;
 use marquee_services::problem::{Problem, kinds};
 use marquee_state::catalog::cache::CatalogIndex;
 use marquee_state::catalog::entity::Venue;
-use marquee_state::catalog::program_day;
 use marquee_state::partition::Partition;
 use serde::Deserialize;
 
@@ -59,6 +59,8 @@ pub const PROMO_CODE: &str = "JUPITER";
 pub const GIFT_CARD_CODE: &str = "MARQ-CARD-5555-5555";
 /// The name of the guest whose tickets the page offers for scanning.
 pub const TICKET_HOLDER: &str = "Robin Reed";
+
+const DAY_MS: u64 = 86_400_000;
 
 static TOUR: OnceLock<Tour> = OnceLock::new();
 
@@ -229,14 +231,19 @@ fn unused_ticket_code(page_context: &PageContext, cinema: VenueId) -> Option<Str
     let now_ms = app.now_ms();
     let mut screenings: Vec<_> = {
         let catalog = app.replica.catalog_cache().read();
-        let zone = catalog.time_zone(cinema);
-        let today = program_day::at(&zone, now_ms);
-        let starts =
-            program_day::start_ms(&zone, today)?..program_day::start_ms(&zone, today.tomorrow().ok()?)?;
-        catalog.venue_schedule(cinema, starts).cloned().collect()
+        let unfinished = catalog.unfinished_at_venue(cinema, now_ms);
+        unfinished
+            .take_while(|screening| screening.schedule.starts_at_ms < now_ms + DAY_MS)
+            .cloned()
+            .collect()
     };
-    screenings.retain(|screening| now_ms < screening.schedule.default_closing_ms(replica.group().level()));
-    screenings.iter().rev().find_map(|screening| {
+    screenings.retain(|screening| {
+        now_ms < screening.schedule.default_closing_ms(replica.group().level())
+            && admission_period::read(&replica, screening.id).is_ok_and(|period| period.contains(&now_ms))
+    });
+    // The door asks before it admits a later screening.
+    screenings.sort_by_key(|screening| screening.schedule.starts_at_ms.abs_diff(now_ms));
+    screenings.iter().find_map(|screening| {
         let (order, unused) = find_unused_tickets(&replica, screening.id, TICKET_HOLDER).ok()??;
         let mut credentials = page_context.credentials();
         credentials.token = Some(order.secret);
