@@ -3,6 +3,11 @@
 use unicode_normalization::UnicodeNormalization;
 use unicode_normalization::char::canonical_combining_class;
 
+/// The ASCII spellings of characters that Unicode does not decompose. An empty spelling removes the character.
+///
+/// The scanner page folds by the same table while it is offline, so the file is both Rust and JSON.
+pub const SPELLINGS: &[[&str; 2]] = &include!("spellings.json");
+
 /// Returns `text` in lowercase without accents, with words separated by single spaces.
 ///
 /// Compatibility forms are decomposed (`ﬁ` becomes `fi`). Letters that Unicode does not decompose are
@@ -24,12 +29,13 @@ fn fold_lowercase(characters: impl Iterator<Item = char>, capacity: usize) -> St
     let mut between_words = true;
     for c in characters {
         let is_accent = !c.is_ascii() && canonical_combining_class(c) != 0;
-        if is_accent || matches!(c, '\'' | '’' | 'ʼ' | '‘' | '`') {
+        let spelling = ascii_spelling(c);
+        if is_accent || spelling.is_some_and(str::is_empty) {
             continue;
         }
         if c.is_alphanumeric() {
             between_words = false;
-            match ascii_spelling(c) {
+            match spelling {
                 Some(letters) => folded.push_str(letters),
                 None => folded.push(c),
             }
@@ -42,20 +48,15 @@ fn fold_lowercase(characters: impl Iterator<Item = char>, capacity: usize) -> St
     folded
 }
 
-/// Returns the ASCII spelling of a letter that has no canonical decomposition.
 fn ascii_spelling(c: char) -> Option<&'static str> {
-    Some(match c {
-        'ß' => "ss",
-        'æ' => "ae",
-        'œ' => "oe",
-        'ø' => "o",
-        'đ' | 'ð' => "d",
-        'ħ' => "h",
-        'ı' => "i",
-        'ł' => "l",
-        'þ' => "th",
-        _ => return None,
-    })
+    // Most characters need no lookup.
+    if c.is_ascii_alphanumeric() || c == ' ' {
+        return None;
+    }
+    SPELLINGS
+        .iter()
+        .find(|[character, _spelling]| character.starts_with(c))
+        .map(|[_character, spelling]| *spelling)
 }
 
 #[cfg(test)]

@@ -9,6 +9,7 @@ import { TICKET_NUMBER, TICKET_PREFIX } from "./codes.js";
 import { groupByLength } from "./downloads.js";
 import { Failed } from "./client.js";
 import { button, dotted, form, notice, when } from "./components.js";
+import { Keywords } from "./keywords.js";
 import { barcodeReadings } from "./readings.js";
 
 /** @import { Gate } from "./gate.js" */
@@ -72,14 +73,22 @@ export class Search {
     return this.#show({ title: t("door-accessible"), read: () => this.#accessibleSeats(), isPrintable: true });
   }
 
+  /** Reads the open list again, after a scan or an undo. */
+  refresh() {
+    // The copy supersedes a read that is still under way.
+    return this.#show(this.#shown && { ...this.#shown });
+  }
+
   /** @param {string} words none closes the list */
   #find(words) {
+    scrollTo(0, 0);
     return this.#show(words ? { title: words, read: () => (this.#gate.isAlone ? this.#guests(words) : this.#bookings(words).catch(() => this.#guests(words))) } : undefined);
   }
 
   /** @param {string} words */
   async #guests(words) {
     const found = findGuests(this.#lists, words);
+    if (found.length === 0) return [notice("", t("door-found-nobody-offline")), notice("warn", t("door-found-offline"))];
     const more = found.length > FOUND_MAX ? [notice("", t("door-found-more"))] : [];
     return [notice("warn", t("door-found-offline")), ...found.slice(0, FOUND_MAX).map((booking) => this.#card(booking)), ...more];
   }
@@ -156,11 +165,10 @@ export class Search {
 
   /** @type {(label: string, booking: Booking, tickets: Ticket[], isExit: boolean) => HTMLButtonElement} */
   #button(label, { performance_id: performance }, tickets, isExit) {
-    const act = button(label, async () => {
+    const act = button(label, () => {
       act.disabled = true;
       // By name, a ticket counts with its current code.
-      await this.#pass(tickets.map((seat) => ({ ticket: seat.id, performance, serial: Number.MAX_VALUE, seat })), isExit);
-      await this.#show(this.#shown);
+      return this.#pass(tickets.map((seat) => ({ ticket: seat.id, performance, serial: Number.MAX_VALUE, seat })), isExit);
     }, isExit ? "quiet" : "");
     return act;
   }
@@ -188,18 +196,14 @@ export class Search {
   }
 }
 
-/** @type {(lists: Gate["lists"], query: string) => Booking[]} Searches the stored names for every word of the query, ignoring case and accents. */
+/** @type {(lists: Gate["lists"], query: string) => Booking[]} Searches the stored guests and attendees. */
 function findGuests(lists, query) {
   const { manifests, names, uses } = lists.store;
-  const fold = (/** @type {string} */ text) => text.normalize("NFKD").replace(/\p{M}/gu, "").toLowerCase();
-  const words = fold(query).split(/[\s,]+/);
+  const keywords = new Keywords(query, JSON.parse(document.getElementById("main")?.dataset.spellings ?? "[]"));
   return lists.chosen().flatMap(({ id: performance_id }) => {
     const isValid = (/** @type {string} */ id) => !manifests.rows.get(performance_id)?.revoked.some((row) => row.id === id && row.reason === "cancelled");
     const guests = Object.values(names.rows.get(performance_id)?.guests ?? {}).flat();
-    return guests.filter(({ name, number, tickets }) => {
-      const known = fold([name, number, ...tickets.map((ticket) => ticket.name)].join(" "));
-      return words.every((word) => known.includes(word));
-    }).map((guest) => ({
+    return guests.filter((guest) => keywords.matches(guest)).map((guest) => ({
       ...guest, id: guest.number, note: "", performance_id,
       tickets: guest.tickets.map((ticket) => ({ kind: "", entries: 0, exits: 0, ...uses.rows.get(ticket.id), ...ticket, is_valid: isValid(ticket.id) })),
     }));

@@ -8,6 +8,7 @@ use askama::Template;
 use axum::http::HeaderValue;
 use axum::response::Response;
 use marquee_http::extract::IfNoneMatch;
+use marquee_search::fold::SPELLINGS;
 use marquee_services::problem::Problem;
 
 use crate::site::assets;
@@ -21,12 +22,15 @@ const PERMISSIONS_POLICY: HeaderValue =
 struct ScannerPage {
     frame: PageLayout,
     is_box_office: bool,
+    /// [`SPELLINGS`] as JSON, for the offline search.
+    spellings: String,
 }
 
 pub(crate) async fn show_scanner(page_context: PageContext) -> Result<Response, Problem> {
     let frame = page_context.layout(NavItem::Elsewhere);
-    let mut response =
-        page_context.render(&ScannerPage { frame, is_box_office: page_context.app.is_box_office() })?;
+    let spellings = serde_json::to_string(SPELLINGS).map_err(|error| Problem::internal(&error))?;
+    let page = ScannerPage { frame, is_box_office: page_context.app.is_box_office(), spellings };
+    let mut response = page_context.render(&page)?;
     response.headers_mut().insert("permissions-policy", PERMISSIONS_POLICY);
     Ok(response)
 }

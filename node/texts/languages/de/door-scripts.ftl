@@ -90,6 +90,7 @@ door-group = { $count ->
 }
 door-group-result = { $admitted } von { $count } eingelassen
 door-ticket-number = Ticket { $number }
+door-found-nobody-offline = Kein Treffer auf der Gästeliste oder bei den personalisierten Tickets.
 door-found-offline = Offline lassen sich nur die Gästeliste und personalisierte Tickets durchsuchen.
 door-later = Späteres Zeitfenster
 door-later-advice = Eingelassen, aber das Ticket gilt für { $time }.

@@ -90,6 +90,7 @@ door-group = { $count ->
 }
 door-group-result = { $admitted } of { $count } checked in
 door-ticket-number = Ticket { $number }
+door-found-nobody-offline = No match on the guest list or among the attendees.
 door-found-offline = Offline, only the guest list and tickets with an attendee’s name can be searched.
 door-later = Later time slot
 door-later-advice = Checked in, but the ticket is for { $time }.

@@ -90,6 +90,7 @@ door-group = { $count ->
 }
 door-group-result = Han entrado { $admitted } de { $count }
 door-ticket-number = Entrada { $number }
+door-found-nobody-offline = Sin resultados en la lista de invitados ni en las entradas nominativas.
 door-found-offline = Sin conexión, solo se puede buscar en la lista de invitados y las entradas nominativas.
 door-later = Franja posterior
 door-later-advice = Acceso registrado, pero la entrada es para: { $time }.

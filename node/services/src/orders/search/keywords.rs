@@ -1,4 +1,6 @@
 //! Matches what staff type against orders, reservations and conversations.
+//!
+//! An offline scanner applies the same rules in `node/pages/assets/door/keywords.js`.
 
 use marquee_search::fold::fold;
 use marquee_state::sales_index::views::phones::{PHONE_DIGITS_MIN, share_phone_number};
@@ -173,33 +175,12 @@ mod tests {
 
     #[test]
     fn names_are_found_in_their_common_spellings() {
-        for (name, query, is_found) in [
-            ("Jörg Müller", "Mueller", true),
-            ("Jörg Müller", "joerg", true),
-            ("Joerg Mueller", "Müller, Jörg", true),
-            ("Søren Ågård", "Soeren Aagaard", true),
-            ("Eva Bär", "Baer", true),
-            ("John Smith", "Joe", false),
-            ("Jörg Müller", "Jörg M", true),
-            ("Jörg Müller", "J. Mueller", true),
-            ("Jörg Müller", "Jörg K", false),
-            ("Anna Meyer-Schmidt", "meyerschmidt A12", true),
-            ("Ana Delacruz", "de la Cruz, Ana", true),
-            ("Ana de la Cruz", "Delacruz", true),
-            ("Νίκος Παππάς", "ΠΑΠΠΑΣ", true),
-            ("Wei Li", "W Li", true),
-            ("Carl Smith", "C 12", false),
-            ("Carl Smith", "row C", false),
-            ("Carl Smith", "Carl A 12", true),
-            ("Carl Smith", "A 1", false),
-            ("王小明", "王", true),
-            ("王小明", "小明", true),
-            ("王小明", "李", false),
-            ("山田 太郎", "山田太郎", true),
-            ("이민준", "이", true),
-        ] {
-            let text = format!("{} stalls row a seat 12 a12", fold(name));
-            let matches = Keywords::new(query).matches_with_names(&text, &[fold(name)]);
+        // `tests/browser/tests/door-search.test.js` checks the scanner's offline search with the same rows.
+        let rows: Vec<(String, String, bool)> =
+            serde_json::from_str(include_str!("name_queries.json")).unwrap();
+        for (name, query, is_found) in rows {
+            let text = format!("{} stalls row a seat 12 a12", fold(&name));
+            let matches = Keywords::new(&query).matches_with_names(&text, &[fold(&name)]);
             assert_eq!(matches, is_found, "{query} for {name}");
         }
     }
