@@ -212,6 +212,8 @@ test("wheelchair spaces are listed, checked in and printed, and an offline scan 
   await phone.button("Print").waitFor();
   assert.equal(await found.getByRole("listitem").count(), 2);
   assert.match(await found.textContent(), /<b>Wanda.*row A, seat 1.*wheelchair space.*row A, seat 2.*companion seat/s);
+  // Until the end of the list, the search field covers a part of it.
+  await phone.page.evaluate(() => scrollTo(0, document.documentElement.scrollHeight));
   assert.deepEqual(await violations(phone.page), []);
   assert.equal(await phone.verdict(() => found.getByRole("listitem").last().getByRole("button").click()), "admitted");
   await phone.page.keyboard.press("Escape");
@@ -227,7 +229,7 @@ test("wheelchair spaces are listed, checked in and printed, and an offline scan 
 test("one tap checks in a whole booking, and guests are found by name, also offline", async (t) => {
   const venue = await newVenue();
   const [first, second] = [await venue.sell(3), await venue.sell(3)];
-  await organizer("POST", `/v1/performances/${venue.tonight}/guests`, { text: "Ana Núñez +1" });
+  await organizer("POST", `/v1/performances/${venue.tonight}/guests`, { text: "Ana Núñez Groß +1" });
   const phone = await scannerAt(t, venue, "North", { maySearch: true });
   const checkInAll = () => phone.verdict(() => phone.button("Check in all").click());
   // The used code stays on the screen, however slow the machine is.
@@ -236,19 +238,33 @@ test("one tap checks in a whole booking, and guests are found by name, also offl
   assert.equal(await checkInAll(), "admitted");
   assert.match(await said(phone.page), /2 of 2 checked in/);
   assert.deepEqual(await violations(phone.page), []);
-  await phone.button("Next").click();
+  const search = async (words) => {
+    await phone.page.getByLabel("Name or booking").fill(words);
+    await phone.button("Search").click();
+  };
+  await eventually("the group's scans to be stored", async () => (await phone.kept()).posts[0].lastScan?.scans.length === 2);
+  assert.doesNotMatch(JSON.stringify(await phone.kept()), /MQ1\.|Greta/);
+  await phone.page.reload();
+  await phone.is("online");
+  await search("Greta");
+  await phone.button("Check out").nth(2).waitFor();
+  const { y, height } = await phone.button("Undo last scan").boundingBox();
+  assert.ok(y + height < phone.page.viewportSize().height, "the button is on the screen, although the list is longer");
   phone.page.once("dialog", (dialog) => dialog.accept());
   await phone.button("Undo last scan").click();
   await phone.page.getByText("The scan was undone").waitFor();
+  await phone.button("Check out").nth(1).waitFor({ state: "detached" });
   assert.equal((await venue.count()).admitted, 1);
+  await phone.button("Close").click();
 
   phone.wifi.state = "down";
   await showGroup(second);
   assert.equal(await checkInAll(), "admitted, alone");
   assert.equal(await phone.scan(second.codes[2]), "used, alone");
   await phone.button("Next").click();
-  await phone.page.getByLabel("Name or booking").fill("nunez");
-  await phone.button("Search").click();
+  await search("nobody");
+  await phone.page.getByText("No match on the guest list").waitFor();
+  await search("nunez gross");
   assert.equal(await checkInAll(), "admitted, alone");
   await phone.reconnect();
   await phone.is("online");

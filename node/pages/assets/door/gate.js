@@ -10,7 +10,7 @@ import { SERIES_BARCODE, findOldTicket, hasOldBarcodes } from "./barcodes.js";
 import { ID_DIGITS, TICKET_PREFIX, claimsOf, randomKey, unreadableReason } from "./codes.js";
 import { downloadCounts } from "./downloads.js";
 import { Failed } from "./client.js";
-import { dayUse, joinUse } from "./lists.js";
+import { dayUse, joinUse, revocation } from "./lists.js";
 import { firstGenuine } from "./readings.js";
 
 /** @import { OldTicket } from "./barcodes.js" */
@@ -41,6 +41,10 @@ import { firstGenuine } from "./readings.js";
  */
 /** @typedef {{code?: string, ticket_id?: string, companion_id?: string, key: string, gate: string, is_exit: boolean, performance_ids: string[]}} ScanForm */
 /** @typedef {{form: ScanForm, ticket: string, verdict: Verdict, atMs: number, together?: Passage[]}} Passage */
+/**
+ * @typedef {{scans: {ticket: string, key: string}[], isExit: boolean, atMs: number}} LastScan
+ * The part of a passage that its undo needs. It is stored, so it has no name, and no code that would decrypt one.
+ */
 /** @typedef {{ask: (form: ScanForm) => Promise<Verdict | undefined>, passages: Passage[]}} Batch Scans that share their requests and their undo. */
 /** @typedef {{number: number, office: string, ticket: string, form: ScanForm & {at: string}}} Unsent numbered in the order of passing */
 /**
@@ -57,13 +61,15 @@ const REFRESH_MS = 15_000;
 const BATCH_MAX = 100;
 /** A camera that loses focus reads a code again. Any longer, and the ticket could have been passed back to another guest. */
 const REPEAT_MS_MAX = 10_000;
+/** The first tap of a shift must not undo the last scan of the day before. */
+const UNDO_MS_MAX = 6 * 3_600_000;
 
 /** Tells of `change`, and of `shutout` when its key or account counts no more. */
 export class Gate extends EventTarget {
   isAlone = false;
   /** @type {Map<string, {admitted: number, inside: number, sold: number}>} By performance, over all gates. */
   counts = new Map();
-  /** @type {Passage | undefined} The last entry or exit at this phone, until it is undone. */
+  /** @type {Passage | undefined} The last entry or exit at this phone, until it is undone or the page is reloaded. */
   lastPassage;
   /** @type {Promise<unknown>} */
   #turn = Promise.resolve();
@@ -126,24 +132,51 @@ export class Gate extends EventTarget {
 
   /** @type {<T>(decide: () => Promise<T>) => Promise<T>} */
   #inTurn(decide) {
-    const decided = this.#turn.then(decide);
+    const decided = this.#turn.then(async () => {
+      const before = this.lastPassage;
+      const verdicts = await decide();
+      if (this.lastPassage && this.lastPassage !== before) this.#storeLastScan(this.lastPassage);
+      return verdicts;
+    });
     this.#turn = decided.then(() => this.dispatchEvent(new Event("change")));
     return decided;
   }
 
+  /** @param {Passage | undefined} passage */
+  #storeLastScan(passage) {
+    const lastScan = passage && {
+      scans: (passage.together ?? [passage]).map(({ ticket, form }) => ({ ticket, key: form.key })),
+      isExit: passage.form.is_exit,
+      atMs: passage.atMs,
+    };
+    // If the write fails, the screen warns about the storage, and the undo works until a reload.
+    return this.lists.amend({ lastScan }).catch(() => {});
+  }
+
+  /** Returns the entry, exit or group check-in that this phone can undo. */
+  lastScan() {
+    const { post: { lastScan }, clock } = this.lists;
+    return lastScan && clock.nowMs() - lastScan.atMs < UNDO_MS_MAX ? lastScan : undefined;
+  }
+
   /**
-   * Undoes an entry or exit in the ledger. Rejects with `Failed`, also while the phone is offline.
-   * @param {NonNullable<Gate["lastPassage"]>} passage
+   * Undoes the scans in the ledger. Rejects with `Failed`, also while the phone is offline.
+   * @param {LastScan} last
    */
-  async undo(passage) {
+  async undo(last) {
+    // Only its code identifies a ticket whose sale a branch has not reported yet.
+    const { code = "", companion_id } = this.lastPassage?.form ?? {};
     // An offline scan must reach the ledger before it can be undone there.
     await this.pulse();
     if (this.isAlone) throw new Failed();
-    for (const { form: { code = "", companion_id, key }, ticket } of passage.together ?? [passage]) {
+    for (const { ticket, key } of last.scans) {
       await this.lists.line.ask("/v1/checkins/undo", { body: claimsOf(code) && !companion_id ? { code, key } : { ticket_id: ticket, key } });
       await this.store.write(() => this.store.unsent.drop((scan) => scan.form.key === key));
     }
-    if (this.lastPassage === passage) this.lastPassage = undefined;
+    if (this.lists.post.lastScan === last) {
+      this.lastPassage = undefined;
+      await this.#storeLastScan(undefined);
+    }
     await Promise.all([this.refresh(), this.pulse()]);
   }
 
@@ -321,17 +354,20 @@ export class Gate extends EventTarget {
   }
 }
 
-/** @type {(lists: Lists, code: string, scanned: {ticket: string, performance: string}, group?: Bearer["group"]) => Found[]} The other tickets of a booking that are not inside yet. */
-function companions({ store, clock }, code, { ticket, performance }, group = []) {
+/** @type {(lists: Lists, code: string, scanned: {ticket: string, performance: string}, group?: Bearer["group"]) => Found[]} The other tickets of a booking that are valid and not inside yet. */
+export function companions({ store, clock }, code, { ticket, performance }, group = []) {
   // An id ends with the ticket's index plus one, in the last eight of ten bits.
   const base = (ID_DIGITS.indexOf(ticket.at(-2) ?? "") >> 3) << 8;
   const all = group.flatMap(({ from, to, category, serial }) => Array.from({ length: to - from + 1 }, (_none, at) => {
     const bits = base + from + at + 1;
     return { ticket: ticket.slice(0, -2) + ID_DIGITS[bits >> 5] + ID_DIGITS[bits & 31], performance, serial, seat: { category }, via: code };
   }));
-  return all.filter((other) => {
+  const manifest = store.manifests.rows.get(performance);
+  // Offline, the group comes from the names, which can be minutes older than the manifest.
+  const valid = all.filter((other) => !(manifest && revocation(manifest, other)));
+  return valid.filter((other) => {
     const use = store.uses.rows.get(other.ticket);
-    return other.ticket !== ticket && !(use && dayUse(store.manifests.rows.get(performance), use, clock.nowMs()).entries_less_exits > 0);
+    return other.ticket !== ticket && !(use && dayUse(manifest, use, clock.nowMs()).entries_less_exits > 0);
   });
 }
 

@@ -15,6 +15,7 @@ import { downloadManifests, downloadNames } from "./downloads.js";
  * @property {Performance[]} dates
  * @property {string[]} picked the performances that somebody chose; without any, the door is for today's
  * @property {number} [pickedAtMs]
+ * @property {import("./gate.js").LastScan} [lastScan]
  */
 /**
  * @typedef {object} Manifest

@@ -24,6 +24,8 @@ export class Scanning {
   #gate;
   #answer;
   #leave;
+  /** @type {Search | undefined} */
+  #search;
   #isExit = false;
   #checksSignatures = true;
   /** @type {boolean | undefined} Unknown until the service worker has answered. */
@@ -54,6 +56,7 @@ export class Scanning {
   async show(main) {
     const onCode = oncePerShowing((code, ...alternatives) => this.#scan(code, this.#isExit, alternatives));
     const search = new Search(this.#gate, onCode, (found, isExit) => (found.length > 1 ? this.#scanAll(found) : this.#scan(found[0], isExit)));
+    this.#search = search;
     this.#listAccessible.onclick = () => search.listAccessible();
     const expectsBarcodes = () => hasOldBarcodes(this.#gate.lists);
     // Right after the setup, the camera still faces the setup code.
@@ -62,7 +65,8 @@ export class Scanning {
       make("div", { class: "door-bar" }, this.#heading, this.#line, this.#menu),
       this.#notices,
       make("div", { class: "card stack-s door-tally" }, this.#dates, this.#counts, this.#listAccessible),
-      search.results, camera.element, this.#undoNotice, this.#undo, this.#directions(), search.form);
+      search.results, camera.element,
+      make("div", { class: "door-actions" }, this.#undoNotice, this.#undo, this.#directions(), search.form));
     main.append(this.#screen, this.#answer.element);
     const anyCode = new RegExp(`${TICKET_CODE.source}|${SERIES_BARCODE.source}`);
     listenToWedge(anyCode, onCode, { isExpected: expectsBarcodes, onEntered: (...texts) => search.submit(...texts) });
@@ -92,23 +96,27 @@ export class Scanning {
     this.#screen.dataset.asking = "true";
     await answer();
     this.#screen.dataset.asking = "false";
+    await this.#search?.refresh();
   }
 
   async #undoLastScan() {
-    const passage = this.#gate.lastPassage;
-    if (!passage) return;
+    const { lists, lastPassage } = this.#gate;
+    const last = this.#gate.lastScan();
+    if (!last) return;
     // A handheld scanner ends each code with Enter, which would press a focused button.
     this.#undo.blur();
-    const { form, verdict: { ticket }, together } = passage;
-    const what = together ? t("door-let-all-in") : dotted(ticket?.name, ticket?.place);
-    if (!confirm(t("door-undo-sure", { scan: dotted(form.is_exit ? t("door-exit") : t("door-entry"), what) }))) return;
+    const ticket = lastPassage?.verdict.ticket;
+    const what = last.scans.length > 1 ? t("door-let-all-in") : dotted(ticket?.name, ticket?.place);
+    if (!confirm(t("door-undo-sure", { scan: dotted(last.isExit ? t("door-exit") : t("door-entry"), when(lists, last.atMs, "medium"), what) }))) return;
     try {
-      await this.#gate.undo(passage);
+      await this.#gate.undo(last);
       this.#undoNotice.textContent = t("door-undone");
     } catch (error) {
       if (!(error instanceof Failed)) throw error;
       this.#undoNotice.textContent = error.code === "offline" ? t("door-failed-offline") : t("door-failed-other", { code: error.code });
     }
+    // A failed undo may still have undone some scans of a group.
+    await this.#search?.refresh();
   }
 
   #directions() {
@@ -140,7 +148,7 @@ export class Scanning {
     this.#line.textContent = texts.word("door-line", state, {});
     update(this.#heading, make("h1", {}, gate || t("door-title")), make("small", { class: "soft" }, office.venue.name));
     update(this.#notices, ...this.#warnings(), ...objections(lists), ...stranded(store, office.id));
-    this.#undo.hidden = !this.#gate.lastPassage;
+    this.#undo.hidden = !this.#gate.lastScan();
     this.#drawTally();
   }
 

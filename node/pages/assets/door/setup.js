@@ -136,6 +136,8 @@ export class Setup {
     if (office.branch) throw new Failed("forbidden");
     const former = store.posts.rows.get(office.id);
     const post = { picked: [], ...former, proof, office, dates, gate: office.gate || former?.gate || "" };
+    // The node lets only its author undo a scan.
+    if (former?.office.you !== office.you) delete post.lastScan;
     // Manifests are made for a gate.
     const keepsLists = former?.gate === post.gate;
     await store.write(() => [...(keepsLists ? [] : dropPost(store)), ...store.setups.drop(), store.posts.put(office.id, post)]);
