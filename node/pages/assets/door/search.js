@@ -62,7 +62,7 @@ export class Search {
   async submit(text, ...alternatives) {
     // A scanner types its code behind whatever stands in the field.
     const codeAt = text.lastIndexOf(TICKET_PREFIX);
-    const old = await findOldTicket(this.#lists, [text, ...alternatives]);
+    const old = await findOldTicket(this.#lists, [text, ...alternatives], false);
     if (old || codeAt >= 0) this.#onCode(old?.code ?? text.slice(codeAt));
     else if (this.#lists.post.office.may_search && !TICKET_NUMBER.test(text)) this.#find(text);
     else this.#onCode(text, ...alternatives);
