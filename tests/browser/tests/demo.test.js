@@ -37,12 +37,14 @@ test("the standing night has a tier by quantity and an add-on with stock", async
   assert.deepEqual([night.tiers[0].quantity, night.add_ons[0].stock, night.all_in_prices[0].amount], [10, 8, 2400]);
 });
 
-test("the museum has an admission window, and the club withholds tickets", async () => {
+test("the museum opens today and has an admission window, and the club withholds tickets", async () => {
   const ownerApi = (name) => signedIn({ ...node, login: () => ({ ...node.login("organizer"), email: `${name}@marquee.example` }) }, name);
   const slot = await organizer("GET", await performancePath("keepers"));
   const museum = await ownerApi("museum");
   const rules = await museum("GET", `/v1/offices/${slot.venue.id}/rules?performance_id=${slot.id}`);
   assert.deepEqual([rules.opens_minutes_before, rules.closes_minutes_after], [15, 30]);
+  // The longest gap is from 14:30 to 11:00, on a night when the clocks go back.
+  assert.ok(Date.parse(slot.starts_at) - Date.now() < 22 * 3_600_000, `the next slot is at ${slot.starts_at}`);
   const { availability } = await organizer("GET", await performancePath("pressure"));
   assert.equal(availability.free, 250 - 30);
 });
