@@ -4,7 +4,6 @@ import { make } from "../elements.js";
 import { t } from "../texts.js";
 import { button, icon } from "./components.js";
 import { preference } from "./phone.js";
-import { readQr } from "./qr.js";
 
 /** @typedef {(video: HTMLVideoElement) => Promise<string | undefined>} Reader */
 
@@ -14,6 +13,9 @@ const PAUSE_MS = 100;
 const SIDE_PIXELS_MAX = 720;
 
 const wish = preference("camera");
+
+/** Loads the QR decoder, which the setup screen needs only once its camera runs. */
+export const loadDecoder = () => import("./qr.js");
 
 export class Camera {
   /** @type {MediaStreamTrack | undefined} */
@@ -123,6 +125,7 @@ function ownReader() {
   const canvas = make("canvas", { width: SIDE_PIXELS_MAX, height: SIDE_PIXELS_MAX });
   const context = canvas.getContext("2d", { willReadFrequently: true });
   return async (video) => {
+    const { readQr } = await loadDecoder();
     const square = Math.min(video.videoWidth, video.videoHeight);
     const side = Math.min(square, SIDE_PIXELS_MAX);
     context.drawImage(video, (video.videoWidth - square) / 2, (video.videoHeight - square) / 2, square, square, 0, 0, side, side);

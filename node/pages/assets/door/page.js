@@ -10,6 +10,7 @@
 
 import { isSafariTab, make } from "../elements.js";
 import { learn, t } from "../texts.js";
+import { loadDecoder } from "./camera.js";
 import { Clock } from "./clock.js";
 import { Gate } from "./gate.js";
 import { Line } from "./client.js";
@@ -55,6 +56,8 @@ async function begin() {
     return main.append(button(t("door-resume"), () => location.replace("/door")));
   }
   if (post) {
+    // The phone may be offline by the time that its camera starts.
+    await loadDecoder();
     main.append(setup.problem);
     return work(new Lists(post, store, new Line(post.proof), clock));
   }
