@@ -39,7 +39,7 @@ pub struct SaleQuery<'q> {
     pub performance: PerformanceId,
     /// The tickets to price. Only their categories and concessions matter.
     pub seats: &'q [PricedSeat],
-    /// The reservation whose seats to price instead of `seats`.
+    /// The reservation that is collected. Its own seats are priced if `seats` is empty.
     pub reservation: Option<HoldId>,
     /// The payment method, which decides whether the tickets are comps.
     pub tender: &'q Tender,
@@ -174,7 +174,7 @@ impl Reader<'_> {
             let kind = tender.sale_kind(options)?;
             let at_ms =
                 hold.as_ref().and_then(|hold| hold.pricing.as_ref()).map_or(now_ms, |old| old.priced_at_ms);
-            let places = match hold {
+            let places = match hold.filter(|_hold| seats.is_empty()) {
                 Some(hold) => match seats_to_reprice(&hold, &terms, kind, options)? {
                     Some(places) => places,
                     None => return Ok(PricedSale { places: hold.places, pricing: hold.pricing }),

@@ -480,6 +480,10 @@ pub enum RequestedSeats {
     /// The seats of a reservation.
     #[stored(since = 7)]
     Reserved(HoldId),
+    /// A selection that replaces the seats of a reservation, and may include them. The others go back on sale with the
+    /// sale, so a rejected sale leaves the reservation unchanged.
+    #[stored(since = 23, fields = 2)]
+    Changed(HoldId, Selection),
 }
 
 /// A return of tickets at full price. Any other refund owed on the order is paid out at the same time.

@@ -77,7 +77,7 @@ impl LedgerEntry<'_> {
         if let Some(customer) = &customer {
             customer.complete(&mut sale.buyer);
         }
-        if !sale.buyer.is_identified() && !matches!(sale.places, RequestedSeats::Reserved(_)) {
+        if !sale.buyer.is_identified() && matches!(sale.places, RequestedSeats::Free(_)) {
             return Err(InvalidContact::NoCustomer.into());
         }
         let performance = sale.performance;

@@ -36,11 +36,21 @@ pub(crate) fn select_seats(
     selection: &Selection,
     places_max: u32,
 ) -> Result<Vec<PricedSeat>, Refusal> {
+    reselect_seats(inventory, selection, &[], places_max)
+}
+
+/// Like [`select_seats`], but the selection may also name the seats and area tickets that the customer has `held`.
+pub(crate) fn reselect_seats(
+    inventory: &Inventory,
+    selection: &Selection,
+    held: &[PricedSeat],
+    places_max: u32,
+) -> Result<Vec<PricedSeat>, Refusal> {
     check_quantity(selection, places_max)?;
     match selection {
-        Selection::Seats(seats) => select_exact_seats(inventory, seats),
+        Selection::Seats(seats) => select_exact_seats(inventory, seats, held),
         Selection::BestAvailable(wish) => select_best_available(inventory, wish),
-        Selection::Areas(wishes) => select_area_admissions(inventory, wishes, AreaCount::free),
+        Selection::Areas(wishes) => select_area_admissions(inventory, wishes, held, AreaCount::free),
     }
 }
 
@@ -52,7 +62,7 @@ pub(crate) fn select_comp_seats(
 ) -> Result<Vec<PricedSeat>, Refusal> {
     let Selection::Areas(wishes) = selection else { return select_seats(inventory, selection, places_max) };
     check_quantity(selection, places_max)?;
-    select_area_admissions(inventory, wishes, AreaCount::unsold)
+    select_area_admissions(inventory, wishes, &[], AreaCount::unsold)
 }
 
 pub(crate) fn check_quantity(selection: &Selection, places_max: u32) -> Result<(), Refusal> {
@@ -81,14 +91,20 @@ pub(crate) fn sort_distinct_seats(seats: &[(SeatIndex, u8)]) -> Result<Vec<(Seat
     Ok(seats)
 }
 
-fn select_exact_seats(inventory: &Inventory, seats: &[(SeatIndex, u8)]) -> Result<Vec<PricedSeat>, Refusal> {
+fn select_exact_seats(
+    inventory: &Inventory,
+    seats: &[(SeatIndex, u8)],
+    held: &[PricedSeat],
+) -> Result<Vec<PricedSeat>, Refusal> {
     let seats = sort_distinct_seats(seats)?;
     let mut places = Vec::with_capacity(seats.len());
     for &(seat, concession) in &seats {
         let known = inventory.plan.seats.get(seat as usize).ok_or(Refusal::UnknownSeat(seat))?;
         places.push(price_seat(inventory, SeatOrArea::Seat(seat), known.category, concession)?);
     }
-    let is_taken = |seat: &SeatIndex| !inventory.is_free(*seat);
+    let is_taken = |seat: &SeatIndex| {
+        !inventory.is_free(*seat) && held.iter().all(|own| own.place != SeatOrArea::Seat(*seat))
+    };
     let taken: Vec<SeatIndex> = seats.iter().map(|(seat, _concession)| *seat).filter(is_taken).collect();
     if taken.is_empty() { Ok(places) } else { Err(Refusal::SeatsTaken { seats: taken }) }
 }
@@ -128,6 +144,7 @@ fn select_best_available(inventory: &Inventory, wish: &BestAvailable) -> Result<
 fn select_area_admissions(
     inventory: &Inventory,
     wishes: &[AreaRequest],
+    held: &[PricedSeat],
     room: fn(AreaCount) -> u32,
 ) -> Result<Vec<PricedSeat>, Refusal> {
     let mut quantities: BTreeMap<(u16, u8), u32> = BTreeMap::new();
@@ -143,7 +160,9 @@ fn select_area_admissions(
         *per_area.entry(area).or_default() += quantity;
     }
     for (area, quantity) in per_area {
-        let free = room(inventory.area_counts()[usize::from(area)]);
+        // The cast is safe: a hold has at most 200 tickets.
+        let own = held.iter().filter(|own| own.place == SeatOrArea::Area(area)).count() as u32;
+        let free = room(inventory.area_counts()[usize::from(area)]) + own;
         if quantity > free {
             return Err(Refusal::AreaFull { area, free });
         }

@@ -17,7 +17,7 @@ use marquee_ledger::box_office::till::{
 use marquee_ledger::box_office::{OfficeCommand, OfficeOutcome};
 use marquee_ledger::catalog::terms::{HallOccupancy, Terms};
 use marquee_ledger::checkout::input::HoldOptions;
-use marquee_ledger::command::{BestAvailable, CancellingParty, Selection};
+use marquee_ledger::command::{AreaRequest, BestAvailable, CancellingParty, Selection};
 use marquee_ledger::door::{AdmissionRules, DoorCommand, Scan, ScanUndo};
 use marquee_ledger::orders::order::{Buyer, GatewayRefundState, RefundId};
 use marquee_ledger::payments::debts::{DebtAction, DebtSettlement};
@@ -95,6 +95,11 @@ impl ScriptLine<'_> {
                 category: None,
                 accessible: false,
             }),
+            None if self.has("standing") => Selection::Areas(vec![AreaRequest {
+                area: 0,
+                concession,
+                quantity: self.value_after("standing").unwrap(),
+            }]),
             None => Selection::Seats(
                 self.seats(name).unwrap().into_iter().map(|seat| (seat, concession)).collect(),
             ),
@@ -223,6 +228,8 @@ impl ScriptRunner {
     fn parse_sale(&self, words: &ScriptLine<'_>, name: &str) -> Sale {
         let places = if words.has("reserved") {
             RequestedSeats::Reserved(self.reservation)
+        } else if words.has("instead") {
+            RequestedSeats::Changed(self.reservation, words.selection(name))
         } else {
             RequestedSeats::Free(words.selection(name))
         };

@@ -162,6 +162,62 @@ fn reservation_is_collected_or_expires_relative_to_the_current_start() {
 }
 
 #[test]
+fn changed_reservation_keeps_its_seats_until_it_is_sold() {
+    run_script(
+        "......",
+        "
+        level 23
+        open 0                         => #1 0
+        sell 5                         => #2 1000
+        reserve 0,1,2
+        sell 0,5 instead               => SeatsTaken
+        sell 0,1 instead expected 3000 => OtherAmount
+        seats                          => hhh..B
+        sell 1,2,3,4 instead           => #3 4000
+        seats                          => .BBBBB
+        order 1                        => Booked owed 0 Ann
+        sell 0 instead                 => UnknownHold
+        reserve 0
+        sell 0 instead child           => #4 500
+        reservations                   => 0
+        ",
+    );
+}
+
+#[test]
+fn changed_reservation_counts_its_own_standing_tickets_as_available() {
+    run_script(
+        ".. area:4",
+        "
+        level 23
+        open 0                  => #1 0
+        reserve standing 3
+        sell standing 5 instead => AreaFull
+        sell standing 4 instead => #2 4000
+        sell standing 1         => AreaFull
+        ",
+    );
+}
+
+#[test]
+fn changed_reservation_frees_its_other_seats_while_a_card_payment_is_open() {
+    run_script(
+        "....",
+        "
+        level 23
+        open 0                         => #1 0
+        sell 0 card                    => #2 1000
+        paid 2 of 1000
+        reserve 1,2
+        return 0 sell 2,3 instead card => #3 1000
+        seats                          => B.hh
+        paid 3 of 1000
+        seats                          => ..BB
+        ",
+    );
+}
+
+#[test]
 fn tills_doors_and_allotments_migrate_with_their_venue() {
     run_script(
         ".....",

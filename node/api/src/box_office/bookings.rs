@@ -172,6 +172,8 @@ pub(crate) struct OfficeSeat {
     pub(super) price: i64,
     /// The key of the ticket type.
     concession: String,
+    /// The key of the price category.
+    price_category: String,
 }
 
 /// Seats reserved under a customer's name.
@@ -251,8 +253,8 @@ struct BookingSearchQuery {
     /// The performance to search in, or to search first with `all_performances`. Not needed for a booking number.
     /// To search in several, separate up to 200 ids by commas.
     performance_id: Option<String>,
-    /// A booking or invoice number, an imported order's number or barcode, or a phone number, or words from a name,
-    /// e-mail address or seat. Omit it to list all bookings, such as for a door list.
+    /// A booking or invoice number, a ticket's code, an imported order's number or barcode, or a phone number, or words
+    /// from a name, e-mail address or seat. Omit it to list all bookings, such as for a door list.
     q: Option<String>,
     /// Whether to search the venue's upcoming performances, and then its past ones.
     all_performances: Option<bool>,
@@ -326,6 +328,7 @@ impl OfficeSeat {
                 .get(usize::from(priced.concession))
                 .cloned()
                 .unwrap_or_default(),
+            price_category: map.category(priced.category).to_owned(),
         }
     }
 

@@ -54,11 +54,14 @@ constraints!(TillQuoteForm { card: number_range(0..=PRICE_MAX) });
 struct QuotedSaleForm {
     #[schema(value_type = String)]
     performance_id: PerformanceId,
-    /// One entry per ticket. Ignored for a reservation.
+    /// One entry per ticket. Ignored for a reservation, unless `changes_reservation` is true.
     #[serde(default)]
     tickets: Vec<QuotedTicketForm>,
     #[schema(value_type = Option<String>)]
     reservation_id: Option<HoldId>,
+    /// Whether `tickets` replace the reserved ones, as in a sale with both `selection` and `reservation_id`.
+    #[serde(default)]
+    changes_reservation: bool,
     /// A promo code in any letter case.
     promo_code: Option<String>,
     /// Add-ons to sell with the tickets.
@@ -250,7 +253,10 @@ impl QuotedSaleForm {
             })
         };
         let seats: Option<Vec<PricedSeat>> = self.tickets.iter().map(seat).collect();
-        let seats = seats.ok_or_else(|| Problem::new(kinds::UNKNOWN_PRICE))?;
+        let mut seats = seats.ok_or_else(|| Problem::new(kinds::UNKNOWN_PRICE))?;
+        if self.reservation_id.is_some() && !self.changes_reservation {
+            seats.clear();
+        }
         Ok((seats, sale_options(self.promo_code.as_deref(), &self.add_ons, self.donation)?))
     }
 }

@@ -225,7 +225,8 @@ constraints!(TransactionForm {
     note: optional_line(TEXT_CHARS_MAX)
 });
 
-/// The seats to sell: a selection or a reservation.
+/// The seats to sell: a selection or a reservation. With both, the selection replaces the reserved seats and may
+/// include them. The others go back on sale, unless the sale fails. That needs feature level 23.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub(super) struct SaleForm {
@@ -296,12 +297,10 @@ impl SaleForm {
         let places = match (&self.selection, self.reservation_id) {
             (Some(selection), None) => RequestedSeats::Free(shop.resolve_selection(selection)?),
             (None, Some(reservation)) => RequestedSeats::Reserved(reservation),
-            (None, None) | (Some(_), Some(_)) => {
-                return Err(Problem::invalid(
-                    "",
-                    "specify exactly one of \"selection\" and \"reservation_id\"",
-                ));
+            (Some(selection), Some(reservation)) => {
+                RequestedSeats::Changed(reservation, shop.resolve_selection(selection)?)
             }
+            (None, None) => return Err(Problem::invalid("", "specify \"selection\" or \"reservation_id\"")),
         };
         let buyer = till_buyer(self.name.as_deref(), self.email.as_deref(), texts)?;
         Ok(Sale {

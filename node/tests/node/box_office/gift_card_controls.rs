@@ -48,7 +48,7 @@ async fn voids_returns_and_payouts_without_seats_reach_the_report_and_the_closin
         json!({"voided": 20_000, "returned": 3_000, "returned_cards": 23_000, "paid_out": 4_500})
     );
     let slip = printout(&clerk, office, closing["number"].as_u64().unwrap()).await;
-    for expected in ["Voided", "$200.00", "$230.00", "Owed refunds paid out"] {
+    for expected in ["Refunds, same session", "$200.00", "$230.00", "Owed refunds paid out"] {
         assert!(slip.contains(expected), "{expected} is not in {slip}");
     }
 

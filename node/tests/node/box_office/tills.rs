@@ -44,6 +44,21 @@ async fn till_session_sells_closes_and_exports() {
         .get(&format!("offices/{office}/bookings?q={}", expect_str(&booking["number"]).to_lowercase()))
         .await;
     assert_eq!(numbered["items"], found["items"]);
+    let code = expect_str(&booking["tickets"][1]["code"]);
+    // The till leaves out the signature.
+    for scanned in [code, &code[..68]] {
+        let by_code = clerk.get(&format!("offices/{office}/bookings?q={scanned}")).await;
+        assert_eq!(by_code["items"], found["items"]);
+    }
+    let tickets = vec![json!({"price_category": kept["places"][0]["price_category"]}); 2];
+    for (is_changed, amount) in [(false, 4_500), (true, 9_000)] {
+        let sale = json!({
+            "performance_id": performance, "reservation_id": kept["id"],
+            "tickets": tickets, "changes_reservation": is_changed,
+        });
+        let quote = clerk.post(&till_path(office, "/quotes"), json!({"sale": sale, "tender": "cash"})).await;
+        assert_eq!(quote["amount"], amount);
+    }
     assert_eq!(
         clerk.post(&till_path(office, "/handouts"), json!({"booking_id": booking["id"]})).await["booking"],
         *booking

@@ -112,7 +112,7 @@ fn check_link_sale(sale: &BasketSale) -> Result<(), ApplyError> {
     for item in &sale.items {
         let reason = match item {
             BasketItem::Card(..) => "a payment link cannot sell gift cards or passes",
-            BasketItem::Tickets(_, RequestedSeats::Reserved(_), _) => {
+            BasketItem::Tickets(_, RequestedSeats::Reserved(_) | RequestedSeats::Changed(..), _) => {
                 "a reservation has its own payment link"
             }
             BasketItem::Package(_, Some(_renewal), _) => "a renewal has its own payment link",

@@ -54,7 +54,7 @@ impl LedgerEntry<'_> {
             self.inherit_hold_contact(performance, reserved, order)?;
             self.remove_hold(reserved, &hold)?;
             self.inventory_mut(performance)?.transition_seats(
-                without_prices(&sale.places),
+                without_prices(&hold.places),
                 held_by(reserved),
                 FREE_SEAT,
             )?;

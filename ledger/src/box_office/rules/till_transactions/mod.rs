@@ -29,6 +29,7 @@ use crate::box_office::till::{
 use crate::box_office::till_exchange::PricedReturn;
 use crate::catalog::terms::{PRICE_MAX, Terms};
 use crate::change::OrderNotice;
+use crate::command::{PricedSeat, Selection};
 use crate::gift_cards::CardSplit;
 use crate::holds::hold::Hold;
 use crate::holds::rules::seat_selection;
@@ -202,13 +203,18 @@ impl LedgerEntry<'_> {
                     SeatSource::Free,
                 )
             }
-            (RequestedSeats::Reserved(id), true) => {
+            (RequestedSeats::Reserved(id) | RequestedSeats::Changed(id, _), true) => {
                 let (hold, reservation) = self.load_reservation(office, *id)?;
                 if hold.performance != sale.performance {
                     return Err(Refusal::UnknownHold.into());
                 }
                 let currency = self.scheduled_inventory(sale.performance)?.offer.terms.currency;
-                let priced = self.price_reserved(*id, &hold, kind, options)?;
+                let priced = if let RequestedSeats::Changed(_, selection) = &sale.places {
+                    let places = self.select_instead_of(&hold, selection)?;
+                    self.price_at_venue(sale.performance, places, kind, options, Some((*id, &hold)))?
+                } else {
+                    self.price_reserved(*id, &hold, kind, options)?
+                };
                 (priced, currency, SeatSource::Reserved(*id, Box::new(hold), reservation.name))
             }
             (_, false) => {
@@ -220,6 +226,25 @@ impl LedgerEntry<'_> {
         };
         let payments = tender.sale_payments(priced.total(), cash_increment)?;
         Ok(CheckedSale { sale, priced, payments, currency, source, cards: CardSplit::default() })
+    }
+
+    /// Returns the seats that replace those of a reservation.
+    fn select_instead_of(
+        &mut self,
+        hold: &Hold,
+        selection: &Selection,
+    ) -> Result<Vec<PricedSeat>, ApplyError> {
+        if hold.is_package() {
+            return Err(invalid_refusal(
+                "a reserved season ticket cannot be changed; release it and sell a new one",
+            ));
+        }
+        let now_ms = self.at.now_ms;
+        let places_max = self.limits.max_seats_per_hold();
+        let level = self.level();
+        let inventory = self.scheduled_inventory(hold.performance)?;
+        check_counter_sale_window(&inventory.offer.terms, now_ms, level)?;
+        Ok(seat_selection::reselect_seats(inventory, selection, &hold.places, places_max)?)
     }
 
     fn apply_sale(
@@ -273,7 +298,13 @@ impl LedgerEntry<'_> {
                 self.end_canceled_link_holds(id, &hold)?;
                 self.remove_hold(id, &hold)?;
                 self.complete_collector(order, &mut made.buyer, name)?;
-                (held_by(id), id)
+                if without_prices(&hold.places).eq(without_prices(&made.places)) {
+                    (held_by(id), id)
+                } else {
+                    let reserved = without_prices(&hold.places);
+                    self.inventory_mut(performance)?.transition_seats(reserved, held_by(id), FREE_SEAT)?;
+                    (FREE_SEAT, id)
+                }
             }
         };
         let inventory = self.inventory_mut(performance)?;

@@ -23,7 +23,7 @@ use crate::{NodeServices, Problem};
 pub struct QuotedSale {
     /// The performance of the tickets.
     pub performance: PerformanceId,
-    /// A reservation, whose seats take the place of those in `items`.
+    /// The reservation that is collected. Its own seats are priced if `items` has none.
     pub reservation: Option<HoldId>,
     /// The price category and concession of each ticket, and any promo code, add-ons and donation.
     pub items: Parsed<(Vec<PricedSeat>, Option<Box<HoldOptions>>)>,

@@ -1,14 +1,17 @@
-//! Finds the booking numbers, document numbers, ids and phone numbers in a text, such as a line of a bank statement.
+//! Finds the booking numbers, document numbers, ids, ticket codes and phone numbers in a text, such as a line of
+//! a bank statement.
 
 use std::collections::BTreeSet;
 
 use marquee_ledger::accounting::documents::DocumentNumber;
+use marquee_ledger::packages::SubscriptionTicket;
 use marquee_ledger::store::read::Reader;
 use marquee_ledger::{BookingNumber, FatalError, Order, OrderId, TicketId};
 use marquee_state::sales_index::views::orders::{Recency, split_recency};
 use marquee_state::sales_index::{SalesIndex, Scope};
 
 use super::keywords::Keywords;
+use crate::tickets::codes::TicketClaims;
 
 /// A SEPA remittance text has 140 characters, and so at most this many words.
 const WORDS_MAX: usize = 70;
@@ -94,6 +97,12 @@ impl References {
     fn parse(text: &str, venues: &[u32]) -> Self {
         let mut found = Self::default();
         if text.contains('@') {
+            return found;
+        }
+        // A code needs no verification, because the ticket number that it contains finds the same order.
+        let signed = TicketClaims::parse_unverified(text.trim()).map(|claims| claims.ticket);
+        if let Some(ticket) = signed.or_else(|| SubscriptionTicket::first_ticket(text.trim())) {
+            found.orders.extend(Some(ticket.order()).filter(|order| venues.contains(&order.partition())));
             return found;
         }
         for token in text.split_whitespace().take(WORDS_MAX).chain([text]) {
@@ -200,6 +209,14 @@ mod tests {
                 assert!(References::parse(rest, &[40]).bookings.contains(&number), "{rest}");
             }
         }
+    }
+
+    #[test]
+    fn a_series_barcode_names_its_order_at_its_own_venue() {
+        let order = OrderId::from_parts(0, 7, 1);
+        let barcode = format!("S{:032X}{:020X}", order.ticket(2).0, 0);
+        assert_eq!(References::parse(&barcode, &[7]).orders, [order]);
+        assert_eq!(References::parse(&barcode, &[8]), References::default());
     }
 
     #[test]
