@@ -345,7 +345,7 @@ test("a customer is found in another performance, and a taken seat opens its boo
   await organizer("POST", `/v1/performances/${date.id}/reservations`, { selection: { best_available: { quantity: 1 } }, name: "Imani", phone: "312 555 0188" });
   await type(ada, "d6/1\n");
   await find(ada, "3125550188");
-  await shows(ada.getByTestId("basket"), "May 1, 2099");
+  await shows(ada.locator(".till-date"), "May 1, 2099");
   assert.equal((await ring(ada, "\n\n")).sold.performance_id, date.id);
   await ring(ada, "v\n");
 
@@ -362,6 +362,55 @@ test("a customer is found in another performance, and a taken seat opens its boo
   await shows(top(ada), "May 1, 2099");
   await press(top(ada), "Close");
   await ring(ada, "v\n");
+});
+
+test("a reservation is changed in a small window, found by its ticket, and refunded to the card", async () => {
+  const { id, places } = await organizer("POST", `/v1/performances/${date.id}/reservations`, { selection: { best_available: { quantity: 4 } }, name: "Quinn" });
+  const lines = ada.getByTestId("basket").locator(".till-line");
+  await find(ada, "quinn");
+  await shows(ada.getByTestId("basket"), "Reserved for Quinn");
+  await type(ada, "djun\n");
+  await shows(ada, "The reservation for Quinn was removed from this sale");
+
+  const size = ada.viewportSize();
+  await ada.setViewportSize({ width: 1024, height: 690 });
+  await find(ada, "quinn");
+  await shows(ada.locator(".till-date"), "May 1");
+  await live(ada);
+  const [list, fourth, pay] = await Promise.all([ada.locator(".till-lines"), lines.nth(3), ada.locator(".till-pay")].map((part) => part.boundingBox()));
+  assert.ok(fourth.y + fourth.height <= list.y + list.height && pay.y + pay.height <= 690, JSON.stringify({ list, fourth, pay }));
+  await ada.setViewportSize(size);
+
+  await press(ada, "1");
+  await shows(ada.getByTestId("count"), "5 tickets");
+  await lines.first().getByRole("button").click();
+  await lines.first().getByRole("combobox").selectOption("child");
+  await shows(ada.getByTestId("total"), "$72.50");
+  await press(ada, "Invoice");
+  await answer(ada, { "Bill to": " " });
+  await top(ada).locator("[name=note]:invalid:focus").waitFor();
+  await press(top(ada), "Cancel");
+  const { booking, sold } = await ring(ada, "k\n");
+  const isSold = places.map((place) => sold.places.some((seat) => seat.place_id === place.place_id));
+  assert.deepEqual([booking.name, sold.amount, isSold], ["Quinn", 7250, [false, true, true, true]]);
+  await assert.rejects(organizer("DELETE", `/v1/reservations/${id}`));
+  await press(top(ada), "Payment approved");
+  await shows(ada, "Reprint");
+
+  await press(ada, "Find booking");
+  const { code } = booking.tickets[0];
+  const [search] = await Promise.all([ada.waitForResponse(/q=MQ1/), top(ada).locator("[name=q]").pressSequentially(`${code}\n`)]);
+  assert.ok(!search.url().includes(code), "a code that admits is in no URL");
+  await ada.locator("[data-testid=found] button:focus").press("Enter");
+  await shows(top(ada), booking.number);
+  for (const box of await top(ada).getByRole("checkbox").all()) await box.check();
+  await press(ada, "Refund or exchange");
+  await press(ada, "Refund $72.50 to the card");
+  await ring(ada, "\n");
+  await shows(top(ada), "Enter the amount as a refund");
+  assert.doesNotMatch(await top(ada).innerText(), /pay/i);
+  await press(top(ada), "Refund approved");
+  await shows(ada, "Reprint");
 });
 
 test("what an organizer refunds of a counter's sale is owed until a till pays it", async () => {

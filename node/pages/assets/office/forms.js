@@ -20,6 +20,8 @@ export function explain(error) {
   if (error.code === "permission-required") return permissionNeeded(error.problem.permission);
   if (error.problem.card_use) return texts.word("office-refused-card", error.problem.card_use);
   if (known(`office-refused-${error.code}`)) return texts.word("office-refused", error.code);
+  // The last sentence is advice for API clients.
+  if (error.code === "invalid") return error.message.replace(/\. [^.]+\.$/, ".");
   return error.problem.detail || known(`problem-${error.code}-words`) ? error.message : error.title;
 }
 
@@ -85,12 +87,18 @@ export async function attempt(control, act) {
   try {
     await act();
   } catch (error) {
-    const words = explain(error);
+    const words = [invalidLabel(control, error), explain(error)].filter(Boolean).join(": ");
     faults?.replaceChildren(notice("bad", words));
     faults?.scrollIntoView({ block: "nearest" });
   } finally {
     control.ariaBusy = null;
   }
+}
+
+/** Returns the label of the form's field that the node rejected, if any. @param {Element} control @param {Refused} error */
+function invalidLabel(control, error) {
+  const name = error.problem?.errors?.[0]?.pointer.split("/").at(-1);
+  return [...control.querySelectorAll("input")].find((input) => name && input.name === name)?.labels?.[0]?.textContent;
 }
 
 /** Where refusals of the controls beside it are shown. */
@@ -135,6 +143,9 @@ export function form(act, ...children) {
   const element = make("form", { class: "stack" }, ...children.slice(0, -1), faults(), children.at(-1));
   element.addEventListener("submit", (/** @type {Event} */ event) => {
     event.preventDefault();
+    // Spaces alone would pass as a required value.
+    for (const input of element.querySelectorAll("input[required]:not([type=password])")) if (input.value.trim() === "") input.value = "";
+    if (!element.reportValidity()) return;
     const filled = [...new FormData(element)].map(([name, value]) => [name, String(value)]).filter(([, value]) => value !== "");
     attempt(element, () => act(Object.fromEntries(filled)));
   });

@@ -125,7 +125,7 @@
  * @property {Ticket[]} tickets
  */
 
-/** @typedef {{place_id: string, place: string, kind: string, concession: string, seat_kind?: string, price: number}} Priced */
+/** @typedef {{place_id: string, place: string, kind: string, concession: string, price_category: string, seat_kind?: string, price: number}} Priced */
 /** @typedef {Priced & {id: string, name: string, is_valid: boolean, is_exchanged?: boolean, is_printable: boolean, entries: number}} Ticket */
 /** @typedef {{booking_id: string, booking_number: string, performance_id: string, places: Priced[], items: Item[], tax: Tax[], amount: number, used: number}} Traded */
 /** @typedef {{id: string, performance_id: string, performanceLabel?: string, name: string, phone: string, email: ?string, expires_at: string, call_reason: ?string, places: Priced[], contact?: Contact, package_name?: string, linked?: {id: string, performance_id: string, places: Priced[]}[], link?: PaymentLink}} Reservation */

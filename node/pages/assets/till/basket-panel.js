@@ -62,14 +62,14 @@ export class BasketPanel {
     if (!sells || (back && !basket.isExchangeable)) basket.giftCards = [];
     this.list.replaceChildren(
       ...basket.items.map((item) => this.#removable(basket.items, item)),
-      ...alike(reservation?.places ?? []).map((group) => this.#fixed(times(group, group[0].place), [group[0].kind, reservation?.name, reservation?.performanceLabel], group[0].price * group.length)),
+      ...(reservation ? [make("li", {}, aside(t("till-collecting", { name: reservation.name }), tickets(reservation.places.length)))] : []),
       ...(basket.hasSeats ? lines.map((line) => this.#line(line)) : groups(lines, ({ id, concession }) => [id, concession]).map((group) => this.#quantity(group))),
       ...basket.giftCards.map((card) => this.#removable(basket.giftCards, card)),
       ...(back && !sells ? [make("li", {}, aside(t("till-exchange-hint")))] : []),
     );
     this.heading.textContent = basket.count > 0 ? tickets(basket.count) : t("till-tickets");
     this.hint.textContent = basket.hasSeats ? t("till-empty") : t("till-empty-quantities");
-    this.last.hidden = sells || back !== null;
+    this.last.hidden = sells || back !== null || reservation !== null;
     if (this.last.hidden) this.forgetReceipt();
     this.clear.disabled = !this.last.hidden && basket.package === null;
     this.reserve.disabled = !sells || reservation !== null || back !== null;

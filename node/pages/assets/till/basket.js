@@ -1,13 +1,12 @@
 /** What the customer at the counter is about to get and to give back. Nothing of it is held: the node decides when it is rung up. */
 
 import { mistake } from "../office/forms.js";
-import { seatLabel } from "../office/seat-kinds.js";
 import { t } from "../texts.js";
 import { tally } from "./tally.js";
 
 /** @import { Booking, Package, Performance, Place, Quote, Reservation, Ticket } from "../office/shapes.js" */
 /** @typedef {Place & {concession: string}} Line */
-/** @typedef {{performance_id?: string}} Seats a selection or reservation, as the API takes it */
+/** @typedef {{performance_id?: string, selection?: object}} Seats a selection, a reservation or both, as the API takes it */
 /** @typedef {{title: string, details: string[], price: number, count?: number, package?: ?Package, reservation?: ?Reservation, sale?: Seats | Seats[], card?: object, seller?: string}} BasketItem */
 
 export class Basket {
@@ -19,7 +18,7 @@ export class Basket {
   lines = [];
   /** Where the lines are the best places of; null if somebody picked them. @type {?string} */
   wish = null;
-  /** Sold instead of lines. @type {?Reservation} */
+  /** The reservation that the lines collect. The node keeps its seats until the sale, however the lines change. @type {?Reservation} */
   reservation = null;
   /** @type {?{booking: Booking, tickets: Ticket[]}} */
   back = null;
@@ -34,13 +33,15 @@ export class Basket {
   /** The node's quote for a cash payment, once it has arrived. @type {?Quote} */
   quote = null;
   onChange = () => {};
+  /** Reports a reservation that leaves the basket unsold. @type {(reservation: Reservation) => void} */
+  onDrop = () => {};
   /** Whether this till may exchange a booking's tickets. @type {(booking: Booking) => boolean} */
   mayExchange = () => false;
 
   /** Whether the lines can replace the returned tickets one for one. The node checks the other conditions. */
   get isExchangeable() {
     const { promo_code: code, add_ons: addOns = [], donation } = this.options;
-    if (!this.back || this.lines.length === 0 || code || addOns.length > 0 || donation) return false;
+    if (!this.back || this.reservation || this.lines.length === 0 || code || addOns.length > 0 || donation) return false;
     return this.lines.length === this.back.tickets.length && this.mayExchange(this.back.booking);
   }
 
@@ -59,7 +60,13 @@ export class Basket {
   }
 
   get hasSelection() {
-    return this.lines.length > 0 || this.reservation !== null;
+    return this.lines.length > 0;
+  }
+
+  /** Whether the lines differ from the reservation that they collect. */
+  get changesReservation() {
+    const reserved = this.reservation?.places.map(({ place_id: id, concession }) => ({ id, concession }));
+    return reserved !== undefined && !areSameTickets(this.lines, reserved);
   }
 
   /** Whether the sale has one performance at its usual prices and no gift card. A return can be added only to such a sale. */
@@ -68,7 +75,7 @@ export class Basket {
   }
 
   get performanceId() {
-    return this.reservation?.performance_id ?? this.date?.id;
+    return this.date?.id;
   }
 
   get hasSeats() {
@@ -125,19 +132,19 @@ export class Basket {
   keepSelection(performance) {
     this.items = this.allItems(this.options, performance);
     this.options = { promo_code: this.options.promo_code };
-    this.choose([], null);
+    if (this.hasSelection) this.reservation = null;
+    this.dropSelection();
   }
 
   /** The items, followed by the selected seats. @returns {BasketItem[]} */
   allItems(options = this.options, performance = "") {
     if (!this.hasSelection) return this.items;
-    const places = this.reservation?.places ?? this.lines.map((line) => ({ place: this.hasSeats ? line.words : this.typeLabel(line), price: this.price(line) }));
-    const offer = this.reservation ? null : this.package;
+    const offer = this.package;
     return [...this.items, {
       title: offer?.name ?? performance,
-      details: [offer?.min_events ? performance : "", ...tally(places.map(seatLabel))],
-      price: sum(places.map(({ price }) => price)),
-      count: places.length,
+      details: [offer?.min_events ? performance : "", ...tally(this.lines.map((line) => (this.hasSeats ? line.words : this.typeLabel(line))))],
+      price: sum(this.lines.map((line) => this.price(line))),
+      count: this.lines.length,
       package: offer,
       reservation: this.reservation,
       sale: { ...this.#seats(), ...(offer ? {} : options) },
@@ -145,7 +152,8 @@ export class Basket {
   }
 
   #seats() {
-    return { performance_id: this.performanceId, ...(this.reservation ? { reservation_id: this.reservation.id } : { selection: this.selection() }) };
+    const selection = this.reservation && !this.changesReservation ? undefined : this.selection();
+    return { performance_id: this.performanceId, reservation_id: this.reservation?.id, selection };
   }
 
   /** A sale that is not plain, as the API takes it. The promo code is tried on every performance. */
@@ -185,7 +193,7 @@ export class Basket {
       const prices = this.prices(place);
       return { ...place, concession: (prices.find((price) => price.concession === (place.concession ?? this.lines[nth]?.concession)) ?? prices[0])?.concession };
     });
-    [this.wish, this.reservation] = [wish, null];
+    this.wish = wish;
     this.onChange();
   }
 
@@ -195,26 +203,11 @@ export class Basket {
     this.onChange();
   }
 
-  /** @param {Reservation} reservation @param {string[]} performances the description of each of its link's performances */
-  collect(reservation, performances) {
-    const parts = reservation.linked ?? [reservation];
-    const isPlain = parts.length === 1 && !reservation.package_name;
-    if (!isPlain && this.back) throw mistake(t("till-return-separately"));
-    this.items = this.items.filter((item) => !parts.some(({ id }) => id === item.reservation?.id));
-    if (!isPlain) {
-      this.items.push({
-        title: reservation.package_name ?? reservation.name,
-        details: parts.flatMap(({ places }, nth) => [performances[nth], ...tally(places.map(seatLabel))]),
-        count: sum(parts.map(({ places }) => places.length)),
-        price: sum(parts.flatMap(({ places }) => places.map(({ price }) => price))),
-        package: null,
-        reservation,
-        sale: parts.map(({ id, performance_id: performance }) => ({ performance_id: performance, reservation_id: id })),
-      });
-    }
-    [this.lines, this.wish, this.reservation] = [[], null, isPlain ? reservation : null];
-    this.options = {};
-    this.onChange();
+  /** Empties the selection. A reservation stays open at the node. */
+  dropSelection() {
+    if (this.reservation) this.onDrop(this.reservation);
+    this.reservation = null;
+    this.choose([], null);
   }
 
   /** @param {Booking} booking @param {Ticket[]} tickets none pays out only what is owed */
@@ -230,17 +223,19 @@ export class Basket {
     this.homeDate = undefined;
     this.items = [];
     this.package = null;
+    this.reservation = null;
     this.choose([], null);
   }
 
-  /** Whether a seat is kept for the subscriber who is renewing. @param {string} id */
-  isKept(id) {
-    return this.package?.renewal?.seats.some((seat) => seat.id === id) ?? false;
+  /** How many tickets of a seat or area are kept for this customer, by their reservation or renewal. @param {string} id */
+  kept(id) {
+    const ids = this.reservation?.places.map((place) => place.place_id) ?? this.package?.renewal?.seats.map((seat) => seat.id) ?? [];
+    return ids.filter((other) => other === id).length;
   }
 
   /** The lines that cannot be sold any more. @param {(id: string) => number} left */
   gone(left) {
-    return this.lines.filter(({ id }, nth) => !this.isKept(id) && this.lines.slice(0, nth).filter((line) => line.id === id).length >= left(id));
+    return this.lines.filter(({ id }, nth) => this.lines.slice(0, nth).filter((line) => line.id === id).length >= left(id) + this.kept(id));
   }
 
   /** The lines as the API takes them. */
@@ -260,7 +255,7 @@ export class Basket {
     if (!this.isPlain || giftCards.length > 0) return { basket: { sale: this.basketSale(options, giftCards) } };
     const tickets = this.lines.map(({ category, concession }) => ({ price_category: category, concession }));
     return {
-      sale: this.sells ? { performance_id: this.performanceId, reservation_id: this.reservation?.id, tickets, ...options } : undefined,
+      sale: this.sells ? { performance_id: this.performanceId, reservation_id: this.reservation?.id, changes_reservation: this.changesReservation, tickets, ...options } : undefined,
       return: this.back ? { booking_id: this.back.booking.id, ticket_ids: this.back.tickets.map(({ id }) => id) } : undefined,
     };
   }
@@ -276,7 +271,13 @@ export class Basket {
   }
 }
 
+/** Compares seats and ticket types, in any order. @param {{id: string, concession: string}[][]} lists */
+export function areSameTickets(...lists) {
+  const [one, other] = lists.map((tickets) => tickets.map(({ id, concession }) => `${id} ${concession}`).sort().join());
+  return one === other;
+}
+
 /** @param {number[]} amounts */
-function sum(amounts) {
+export function sum(amounts) {
   return amounts.reduce((total, amount) => total + amount, 0);
 }

@@ -13,10 +13,8 @@ import { Basket } from "./basket.js";
 import { kept } from "./connection.js";
 import { opening, showClosing } from "./drawer.js";
 import { listenToKeys } from "./keys.js";
-import { menu } from "./menu.js";
 import { settleCard } from "./payment.js";
 import { preload } from "./preload.js";
-import { listReceipts } from "./receipts.js";
 import { Seating } from "./seating.js";
 
 /** @import { Performance, Receipt, Reservation } from "../office/shapes.js" */
@@ -39,6 +37,7 @@ export class Counter {
     this.#clockOffsetMs = till.office.now_ms - Date.now();
     this.basket = new Basket();
     this.basket.mayExchange = (booking) => till.may("refund") && !till.awaitsCard(booking.id);
+    this.basket.onDrop = ({ name }) => this.tell("warn", t("till-reservation-dropped", { name }));
     this.seating = new Seating(this);
     this.panel = new BasketPanel(this);
     this.troubles = make("div", { class: "stack-s till-troubles", role: "status", "data-testid": "troubles" });
@@ -63,11 +62,15 @@ export class Counter {
   async start() {
     const { till, basket, dates } = this;
     const { office, state } = till;
+    const menus = preload(import("./menu.js"));
+    const receipts = preload(import("./receipt-list.js"));
     const bar = make("div", { class: "till-bar" },
       make("h1", {}, t("till-number", { number: state.number })),
       aside(office.venue.name, office.branch, office.duty === "clerk" && office.you),
       this.connectivity,
-      make("div", { class: "row" }, this.find, button(t("till-receipts"), () => listReceipts(this), { key: "J" }), button(t("till-menu"), () => menu(this), { key: "M" })));
+      make("div", { class: "row" }, this.find,
+        button(t("till-receipts"), () => receipts(({ listReceipts }) => listReceipts(this)), { key: "J" }),
+        button(t("till-menu"), () => menus(({ menu }) => menu(this)), { key: "M" })));
     const { testMode, demo } = document.body.dataset;
     const demoLink = demo ? [" ", make("a", { href: "/demo", "data-testid": "demo-link" }, demo)] : [];
     const testNotice = testMode ? [make("p", { class: "test-mode", "data-testid": "sandbox-notice" }, testMode, ...demoLink)] : [];
@@ -210,9 +213,10 @@ export class Counter {
     const { troubles, unpaid, unprinted } = till.state;
     const isPrinterDown = troubles.some((trouble) => !["drawer_stuck", "signer_silent"].includes(trouble));
     const queue = [...till.missed, ...(isPrinterDown ? unprinted : [])].filter((number) => unpaid.every((receipt) => receipt.number !== number));
-    const card = (/** @type {Receipt} */ receipt) => notice("warn",
-      t("till-card-open", { number: receipt.number, amount: money(receipt.card_due, receipt.currency) }),
-      button(t("till-card-settle"), () => settleCard(this, receipt, false)));
+    const card = (/** @type {Receipt} */ receipt) => {
+      const open = { number: receipt.number, amount: money(Math.abs(receipt.card_due), receipt.currency) };
+      return notice("warn", receipt.card_due < 0 ? t("till-card-refund-open", open) : t("till-card-open", open), button(t("till-card-settle"), () => settleCard(this, receipt, false)));
+    };
     const printHere = () => button(t("till-print-here", { number: queue[0] }), () => till.printInstead(queue[0]));
     return [
       ...this.#boxOfficeNotices(),

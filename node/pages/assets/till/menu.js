@@ -1,12 +1,11 @@
 /** What a clerk needs a few times a day. */
 
 import { make } from "../elements.js";
-import { aside, button, check, dialog, row } from "../office/forms.js";
-import { language, t } from "../texts.js";
+import { aside, button, check, dialog } from "../office/forms.js";
+import { t } from "../texts.js";
 import { keep, kept } from "./connection.js";
 import { closeTill, moveCash } from "./drawer.js";
-
-const LANGUAGES = { en: "English", de: "Deutsch", es: "Español" };
+import { languages } from "./languages.js";
 
 /** @param {import("./counter.js").Counter} counter */
 export function menu(counter) {
@@ -34,13 +33,4 @@ export function menu(counter) {
     make("div", {}, aside(t("till-id")), make("code", { "data-testid": "till-id" }, id)),
     languages(),
   ]);
-}
-
-/** Links to this page in each language. */
-export function languages() {
-  return row(...Object.entries(LANGUAGES).map(([tag, name]) => {
-    const address = new URL(location.href);
-    address.searchParams.set("lang", tag);
-    return make("a", { class: "small soft", href: address, lang: tag, "aria-current": tag === language && "true" }, name);
-  }));
 }

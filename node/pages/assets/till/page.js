@@ -7,7 +7,7 @@ import { aside, button, entry, explain, faults, field, form, lines, notice, row 
 import { learn, t } from "../texts.js";
 import { Connection, keep, kept } from "./connection.js";
 import { Counter } from "./counter.js";
-import { languages } from "./menu.js";
+import { languages } from "./languages.js";
 import { Till } from "./till.js";
 
 /** @import { Office } from "../office/shapes.js" */

@@ -5,6 +5,7 @@ import { when } from "../office/dates.js";
 import { aside, closeDialogs, count, dialog, field, mistake, notice } from "../office/forms.js";
 import { t } from "../texts.js";
 import { money } from "../words.js";
+import { areSameTickets } from "./basket.js";
 import { requestKey } from "./connection.js";
 import { CustomerFields, consentField } from "./customer.js";
 
@@ -18,14 +19,14 @@ const HOURS_MAX = 14 * 24;
 export function askForBasketLink(counter) {
   const { basket, currency, till } = counter;
   const items = basket.allItems();
-  const [{ package: offer, reservation }] = items;
+  const [{ package: offer, reservation, sale }] = items;
   if (items.some((item) => item.card)) throw mistake(t("till-link-no-cards"));
   if (basket.giftCards.length > 0) throw mistake(t("till-link-no-card-payment"));
   if (items.some((item) => item.package !== offer || item.reservation !== reservation)) throw mistake(t("till-link-separately"));
   const clear = () => counter.endSale();
+  if (reservation && [sale].flat()[0].selection) throw mistake(t("till-link-changed"));
   if (reservation) return askForLink(counter, reservation, clear);
-  const ticketsOf = (/** @type {{id: string, concession: string}[]} */ seats) => seats.map(({ id, concession }) => `${id} ${concession}`).sort().join();
-  if (offer?.renewal && ticketsOf(basket.lines) !== ticketsOf(offer.renewal.seats)) throw mistake(t("till-link-other-seats"));
+  if (offer?.renewal && !areSameTickets(basket.lines, offer.renewal.seats)) throw mistake(t("till-link-other-seats"));
   if (offer?.renewal) return askForRenewalLink(counter, offer.id, offer.renewal, clear);
 
   const customer = new CustomerFields(till, { required: ["name", "email"], seller: counter.seller() });

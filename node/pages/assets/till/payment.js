@@ -83,9 +83,10 @@ class Due {
   }
 }
 
-/** A return on invoice pays nothing out. @param {number} amount @param {?string} [tender] */
+/** A return on invoice or to a card pays no cash out. @param {number} amount @param {?string} [tender] */
 export function dueLabel(amount, tender) {
   if (amount >= 0) return t("till-to-pay");
+  if (tender === "card") return t("till-card-refund");
   return tender === "invoice" ? t("till-invoice-credit") : t("till-pay-out");
 }
 
@@ -228,7 +229,8 @@ export function voidSale(counter, receipt) {
 export function settleCard(counter, receipt, isFresh = true) {
   const { till } = counter;
   const hasTerminal = till.state.has_terminal;
-  const words = readFirst(hasTerminal ? t("till-card-silent") : t("till-card-alone"));
+  const say = cardWords(receipt.card_due ?? 0);
+  const words = readFirst(hasTerminal ? say.silent : say.alone);
   words.ariaLive = "polite";
   const send = async (/** @type {boolean} */ isConfirmed) => {
     const { result } = await till.connection.call("POST", `${till.path}/receipts/${receipt.number}/card`, { is_confirmed: isConfirmed });
@@ -249,23 +251,30 @@ export function settleCard(counter, receipt, isFresh = true) {
     words.textContent = t("till-card-asking");
     for (let asks = 0, result = "silent"; result === "silent" && asking.open && asks < ASKS_MAX; asks++) {
       result = await send(false);
-      if (result !== "void_required") words.textContent = result === "declined" ? t("till-card-declined") : t("till-card-silent");
+      if (result !== "void_required") words.textContent = result === "declined" ? say.declined : say.silent;
     }
   };
   const undo = () => {
     asking.close();
     voidSale(counter, receipt);
   };
-  const again = hasTerminal ? button(t("till-card-again"), ask, { look: "", key: "A" }) : null;
-  const asking = dialog(texts.word("till-tender", "card"), [new Due(receipt.card_due ?? 0, receipt.currency).element, words], {
+  const again = hasTerminal ? button(say.again, ask, { look: "", key: "A" }) : null;
+  const asking = dialog(say.title, [new Due(receipt.card_due ?? 0, receipt.currency, "card").element, words], {
     leave: t("till-later"),
     others: [
       again,
-      button(t("till-card-confirm"), () => send(true), { look: hasTerminal ? "quiet" : "", key: "Y" }),
+      button(say.confirm, () => send(true), { look: hasTerminal ? "quiet" : "", key: "Y" }),
       receipt.sold && till.may("void") ? button(t("till-void"), undo, { look: "quiet", key: "V" }) : null,
     ],
   });
   if (again && isFresh) attempt(again, ask);
+}
+
+/** The texts for an amount at the card terminal. @param {number} amount negative for a refund */
+function cardWords(amount) {
+  return amount < 0
+    ? { title: t("till-kind-return"), alone: t("till-card-refund-alone"), silent: t("till-card-refund-silent"), declined: t("till-card-refund-declined"), again: t("till-card-refund-again"), confirm: t("till-card-refund-confirm") }
+    : { title: t("till-tender-card"), alone: t("till-card-alone"), silent: t("till-card-silent"), declined: t("till-card-declined"), again: t("till-card-again"), confirm: t("till-card-confirm") };
 }
 
 /** The field for the customer's cash, with likely sums and the change as it is typed. @param {Due} due */

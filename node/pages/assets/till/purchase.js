@@ -110,7 +110,7 @@ function settle(counter, { id, number, currency }, balance) {
   const tender = select("tender", ["cash", "card"].map((name) => [name, texts.word("till-tender", name)]));
   const typed = balance > 0 ? amountField(t("till-amount"), "amount", { value: (balance / 10 ** digits).toFixed(digits) }) : null;
   const given = balance > 0 ? amountField(t("till-given"), "given", { required: false, hint: t("till-given-hint") }) : null;
-  const terminal = notice("", t("till-card-alone"));
+  const terminal = notice("", balance > 0 ? t("till-card-alone") : t("till-card-refund-alone"));
   const title = balance > 0 ? t("till-take-payment") : t("till-pay-out");
   const asking = dialog(`${title}: ${number}`, [typed, labelled(t("till-payment-method"), tender), given, terminal], {
     submit: title,

@@ -110,7 +110,7 @@ export class Quantities extends HallMap {
     const { basket } = this.counter;
     const same = this.#same(line);
     const others = basket.lines.filter((other) => !same.includes(other));
-    const room = this.left(line.id) - others.filter(({ id }) => id === line.id).length;
+    const room = this.left(line.id) + basket.kept(line.id) - others.filter(({ id }) => id === line.id).length;
     const quantity = Math.max(0, Math.min(wanted, room, TICKETS_MAX - others.length));
     if (quantity < wanted) this.counter.tell("warn", t("till-fewer-tickets", { found: quantity, wanted }));
     basket.choose(this.#rows.flatMap((row) => (row.line === line ? Array(quantity).fill(line) : this.#same(row.line))), null);

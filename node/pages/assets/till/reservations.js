@@ -2,12 +2,14 @@
 
 import { dateWords, when } from "../office/dates.js";
 import { aside, button, count, counted, dialog, entry, mistake, notice, readFirst } from "../office/forms.js";
-import { seatLabel } from "../office/seat-kinds.js";
+import { isArea, seatLabel } from "../office/seat-kinds.js";
 import { t, texts } from "../texts.js";
 import { tickets } from "../words.js";
+import { sum } from "./basket.js";
 import { toBasket, withDetails } from "./bookings.js";
 import { CustomerFields } from "./customer.js";
 import { askForLink } from "./payment-link.js";
+import { tally } from "./tally.js";
 
 /** @import { Reservation } from "../office/shapes.js" */
 /** @import { Counter } from "./counter.js" */
@@ -49,9 +51,47 @@ export function reservationEntry(counter, reservation, changed) {
   link.hidden = !counter.acceptsLink(parts.map((part) => part.performance_id));
   const collect = async () => {
     const opened = await withDetails(counter, reservation, reservation.name);
-    toBasket(counter, () => counter.basket.collect(opened, labels));
+    toBasket(counter, () => putInBasket(counter, opened, labels));
   };
   const actions = [button(t("till-collect"), collect), link];
   return entry(reservation.name, [reservation.package_name, ...content, ...reservation.places.filter((seat) => seat.seat_kind).map(seatLabel), reservation.phone, reservation.email && `${t("till-link")}: ${reservation.email}`, reservation.contact?.note, call],
     ...(isCancelled ? [] : actions), button(t("till-release"), release));
+}
+
+/**
+ * Selects a reservation's seats in its performance, where the clerk can change them. A season ticket, a link for several
+ * performances, and a reservation with a ticket type that is no longer for sale become an item, which is sold whole.
+ * @param {Counter} counter
+ * @param {Reservation} reservation
+ * @param {string[]} performances the description of each of its link's performances
+ */
+function putInBasket({ basket, dates }, reservation, performances) {
+  const parts = reservation.linked ?? [reservation];
+  const date = dates.find(({ id }) => id === reservation.performance_id);
+  const hasPrices = reservation.places.every((place) => date?.prices.some((price) => price.price_category === place.price_category && price.concession === place.concession));
+  const isChangeable = parts.length === 1 && !reservation.package_name && hasPrices;
+  if (!isChangeable && basket.back) throw mistake(t("till-return-separately"));
+  basket.items = basket.items.filter((item) => !parts.some(({ id }) => id === item.reservation?.id));
+  if (basket.reservation?.id === reservation.id) basket.reservation = null;
+  basket.dropSelection();
+  if (isChangeable) {
+    if (basket.date?.id !== date.id) basket.homeDate ??= basket.date;
+    basket.date = date;
+    basket.package = null;
+    basket.reservation = reservation;
+    basket.lines = reservation.places.map((place) => ({
+      id: place.place_id, words: seatLabel(place), category: place.price_category, concession: place.concession, pool: isArea(place) ? "areas" : "seats",
+    }));
+  } else {
+    basket.items.push({
+      title: reservation.package_name ?? reservation.name,
+      details: parts.flatMap(({ places }, nth) => [performances[nth], ...tally(places.map(seatLabel))]),
+      count: sum(parts.map(({ places }) => places.length)),
+      price: sum(parts.flatMap(({ places }) => places.map(({ price }) => price))),
+      package: null,
+      reservation,
+      sale: parts.map(({ id, performance_id: performance }) => ({ performance_id: performance, reservation_id: id })),
+    });
+  }
+  basket.onChange();
 }

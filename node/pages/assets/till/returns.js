@@ -2,6 +2,7 @@
 
 import { Refused } from "../api.js";
 import { check, notice, permissionNeeded } from "../office/forms.js";
+import { isArea } from "../office/seat-kinds.js";
 import { t } from "../texts.js";
 
 /** @import { Booking, Receipt, Ticket, Traded } from "../office/shapes.js" */
@@ -18,8 +19,7 @@ export function returnWarnings(till, booking, tickets) {
   const warnings = [];
   const count = tickets.filter((ticket) => ticket.entries > 0).length;
   if (count > 0) {
-    // The id of an area ends in "a" and its number.
-    const hasSeats = tickets.some((ticket) => !/-a\d+$/.test(ticket.place_id));
+    const hasSeats = !tickets.every(isArea);
     warnings.push(notice("warn", hasSeats ? t("till-used-warning", { count }) : t("till-used-warning-no-seats", { count })));
     if (!till.may("return_used")) warnings.push(notice("bad", permissionNeeded("return_used")));
     else if (hasSeats) warnings.push(check(t("till-free-used-seats"), "freeSeats"));

@@ -20,12 +20,16 @@ const PAGES_MAX = 5;
 /** A card's code is money, so the search must not put it in a URL while it is being typed. */
 const CODE_START = /^[a-z\d]{4}([ -]?[a-z\d]{4})*([ -]?[a-z\d]{0,3})$/i;
 const CODE_CHARS_MIN = 16;
+/** Captures the claims of a signed code, or the ticket of a series barcode. */
+const TICKET_CODE = /(MQ1\.[\w-]{64})|^(S[\dA-F]{32})[\dA-F]{20}$/;
+/** Longer than a ticket's code. */
+const SEARCH_CHARS_MAX = 200;
 
 /** Finds purchases in all performances, starting with the selected one. Without search words, lists its bookings. @param {Counter} counter */
 export function findBookings(counter) {
   const { basket: { date } } = counter;
-  const search = field(counter.basket.hasSeats ? t("till-find-what") : t("till-find-what-no-seats"), "q", { hint: t("till-find-hint") });
-  const typed = () => search.querySelector("input").value.trim();
+  const search = field(counter.basket.hasSeats ? t("till-find-what") : t("till-find-what-no-seats"), "q", { hint: t("till-find-hint"), maxlength: SEARCH_CHARS_MAX });
+  const typed = () => withoutProof(search.querySelector("input").value.trim());
   const found = make("div", { class: "stack-s", "data-testid": "found" });
   let searches = 0;
   let timer = 0;
@@ -48,7 +52,7 @@ export function findBookings(counter) {
     } while (pages.at(-1).next && count() < wanted && pages.length < earlier.length + PAGES_MAX && q === typed() && found.isConnected);
     const further = pages.at(-1).next ? [aside(t("till-find-more")), button(t("till-find-further"), () => find(pages))] : [];
     // An imported card's code can be short. Trying every search as a code would use up the clerk's wrong codes.
-    const asCard = count() === 0 && /\d/.test(q) && !q.includes("@") ? button(t("till-find-as-card"), findCard) : null;
+    const asCard = count() === 0 && /\d/.test(q) && !q.includes("@") && !TICKET_CODE.test(q) ? button(t("till-find-as-card"), findCard) : null;
     return [...results(counter, pages, () => find()), ...further, asCard];
   });
   const findCard = () => show(async () => {
@@ -87,9 +91,15 @@ export async function showSeatOwner(counter, seat) {
   }
 }
 
+/** Removes the part of a ticket's code that admits, so that it is in no URL. The rest identifies the ticket. @param {string} text */
+function withoutProof(text) {
+  const [, signed, series] = TICKET_CODE.exec(text) ?? [];
+  return signed ?? series?.padEnd(text.length, "0") ?? text;
+}
+
 /** Names have lowercase letters and no digits, and phone numbers have no letters. @param {string} text */
 function startsCode(text) {
-  if (text.length <= 4 || !CODE_START.test(text)) return false;
+  if (text.length <= 4 || !CODE_START.test(text) || TICKET_CODE.test(text)) return false;
   if (!/[a-z]/i.test(text)) return text.replace(/\D/g, "").length >= CODE_CHARS_MIN;
   return /\d/.test(text) || /^\w{4}-\w{4}-/.test(text) || /^[A-Z]{16}$/.test(text);
 }

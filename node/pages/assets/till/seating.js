@@ -39,7 +39,7 @@ export class Seating {
   }
 
   /**
-   * Shows a date. What is being given back stays in the basket, to be exchanged.
+   * Shows a date. What is being given back stays in the basket, to be exchanged, and so does a reservation for this date.
    * @param {Performance | undefined} date
    * @param {Wanted[]} [wanted] the tickets to select if it has no seats
    */
@@ -50,7 +50,7 @@ export class Seating {
     this.#opened = { id: date?.id, offer: basket.package };
     const series = basket.package?.min_events ? null : basket.package;
     basket.date = date;
-    basket.choose([], null);
+    if (!basket.reservation || basket.reservation.performance_id !== date?.id) basket.dropSelection();
     this.date.replaceChildren(date ? dateLabel(till.office, date, basket.package) : t("office-no-dates"));
     this.digitsLabel.textContent = basket.hasSeats ? t("till-best") : basket.usualPrice?.concession_name;
     this.where.hidden = !basket.hasSeats;
@@ -58,7 +58,7 @@ export class Seating {
     this.places.replaceChildren(date?.is_cancelled ? notice("warn", t("till-called-off-words")) : "");
     if (!date || date.is_cancelled) return;
     const on = {
-      pick: (/** @type {Place} */ place) => this.#pick(place), pickTaken: (/** @type {Place} */ place) => (basket.isKept(place.id) ? this.#pick(place) : this.counter.search(({ showSeatOwner }) => showSeatOwner(this.counter, place))),
+      pick: (/** @type {Place} */ place) => this.#pick(place), pickTaken: (/** @type {Place} */ place) => (basket.kept(place.id) > 0 ? this.#pick(place) : this.counter.search(({ showSeatOwner }) => showSeatOwner(this.counter, place))),
       change: () => this.dropGone(), reset: () => this.open(date, basket.lines),
     };
     try {
@@ -73,6 +73,7 @@ export class Seating {
       source.start();
       if (source instanceof HallMap) source.excludeTaken(others);
       if ("refill" in source) /** @type {Quantities} */ (source).refill(wanted);
+      if (basket.reservation) this.mark();
     } catch (error) {
       if (opening === this.#openings) this.places.replaceChildren(notice("bad", explain(error), button(t("try-again"), on.reset)));
     }
@@ -92,10 +93,9 @@ export class Seating {
 
   /** Shows the basket's places as chosen, on the seat map of its performance or package. */
   mark() {
-    const { date, lines, reservation, package: offer } = this.counter.basket;
+    const { date, lines, package: offer } = this.counter.basket;
     if (this.#opened && (this.#opened.id !== date?.id || this.#opened.offer !== offer)) return void this.open(date);
-    const reserved = reservation?.performance_id === date?.id ? reservation?.places : null;
-    this.source?.choose(reserved?.map((place) => place.place_id) ?? lines.map(({ id }) => id));
+    this.source?.choose(lines.map(({ id }) => id));
   }
 
   /** Lets go of places that were sold elsewhere. Two tills are proposed the same best seats, so the slower one gets the next best. */
@@ -115,12 +115,18 @@ export class Seating {
   /** @param {number} quantity */
   #best(quantity) {
     if (!this.source) return;
-    if ("setType" in this.source) {
-      this.source.setType(this.counter.basket.usualPrice?.concession, quantity);
+    const { basket } = this.counter;
+    if ("setType" in this.source && !basket.reservation) {
+      this.source.setType(basket.usualPrice?.concession, quantity);
     } else {
-      const places = this.source.best(quantity, this.where.value);
-      this.counter.basket.choose(places, this.where.value);
-      if (places.length === 0) throw mistake(this.source.best(1, this.where.value).length > 0 ? t("till-none-together") : t("till-none-left"));
+      // The number counts the tickets beyond a reservation's.
+      const added = basket.gone(() => 0);
+      const reserved = basket.reservation ? basket.lines.filter((line) => !added.includes(line)) : [];
+      const wish = reserved[0]?.pool === "areas" ? reserved[0].id : this.where.value;
+      const places = this.source.best(quantity, wish);
+      if (places.some(({ pool }) => reserved.some((line) => line.pool !== pool))) throw mistake(t("till-other-pool"));
+      basket.choose([...reserved, ...places], basket.reservation ? null : wish);
+      if (places.length === 0) throw mistake(this.source.best(1, wish).length > 0 ? t("till-none-together") : t("till-none-left"));
     }
     this.counter.panel.usualTender()?.focus({ preventScroll: true });
   }
@@ -133,7 +139,7 @@ export class Seating {
     counter.notices.replaceChildren();
     if (same.length > 0 && place.pool !== "areas") basket.remove(same);
     else if (basket.lines.some(({ pool }) => pool !== place.pool)) counter.tell("warn", t("till-other-pool"));
-    else if (basket.prices(place).length === 0 || (!basket.isKept(place.id) && same.length >= (this.source?.left(place.id) ?? 0))) counter.tell("warn", t("not-for-sale", { place: place.words }));
+    else if (basket.prices(place).length === 0 || same.length >= (this.source?.left(place.id) ?? 0) + basket.kept(place.id)) counter.tell("warn", t("not-for-sale", { place: place.words }));
     else basket.choose([...basket.lines, place], null);
   }
 
