@@ -71,6 +71,16 @@ impl World {
         self.shop.quotes.insert((performance, first), (seats, Quote::of_sale(pricing, tariff.is_older)));
     }
 
+    /// A changed reservation keeps the tier of the time when it was made. `reserved` identifies its earlier quote.
+    pub(super) fn quote_changed_reservation(&mut self, reserved: QuoteKey, selection: &Selection) {
+        let at_ms = self.shop.quotes[&reserved].1.pricing.priced_at_ms;
+        let (first, seats) = ticket_types(selection);
+        let tariff = Tariff { at_ms, ..self.tariff(reserved.0, SaleKind::Counter) };
+        let pricing = tariff.price_sale(&seats, &HoldOptions::default(), self.code_allowance("", None));
+        let quote = Quote::of_sale(pricing, tariff.is_older);
+        self.shop.quotes.insert((reserved.0, first), (seats, quote));
+    }
+
     fn quote_at_office(&mut self, office: OfficeId, command: &OfficeCommand) {
         let selection = |sale: &Sale| {
             let RequestedSeats::Free(selection) = &sale.places else {

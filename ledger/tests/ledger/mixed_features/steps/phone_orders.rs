@@ -5,6 +5,8 @@ use std::collections::BTreeSet;
 use marquee_ledger::box_office::OfficeOutcome;
 use marquee_ledger::box_office::member::ClerkPermissions;
 use marquee_ledger::box_office::till::{Operation, RequestedSeats, Sale};
+use marquee_ledger::catalog::layout::SeatIndex;
+use marquee_ledger::change::SeatStatus;
 use marquee_ledger::orders::order::OrderStatus;
 use marquee_ledger::pricing::SaleKind;
 use marquee_ledger::{Command, levels};
@@ -12,7 +14,7 @@ use marquee_ledger::{Command, levels};
 use super::checkout::OpenHold;
 use super::counter::sale;
 use crate::checkout::phone_orders::{link_command, reserve_command};
-use crate::fixture::{PERFORMANCE, hold_seats, secret_for};
+use crate::fixture::{NEWEST_LEVEL, PERFORMANCE, hold_seats, secret_for};
 use crate::mixed_features::coverage::Seeds;
 use crate::mixed_features::quotes::quote_key;
 use crate::mixed_features::world::{Method, World};
@@ -31,13 +33,25 @@ const ACTIONS: &[(u32, Action)] = &[
     (3, World::deliver_message),
 ];
 
+/// The actions that odd seeds add. They run at the newest feature level.
+const NEWEST_ACTIONS: &[(u32, Action)] = &[(6, World::change_reservation)];
+
 #[test]
 fn random_sequences_sell_each_phone_order_at_most_once() {
-    let goals = ["PaidByLink", "Collected", "TillWaitedForLink", "LinkPaymentRefunded"];
+    let goals = [
+        "PaidByLink",
+        "Collected",
+        "TillWaitedForLink",
+        "LinkPaymentRefunded",
+        "SeatAdded",
+        "ReservedSeatFreed",
+    ];
     let seeds = Seeds { selected: selected_seeds(), known: &[], search_max: SEARCH_SEQUENCES_MAX };
     seeds.assert_reach(&goals, |seed| {
-        let mut world = World::new(seed, levels::ORDER_SUPPLEMENTS, true);
-        take_steps(&mut world, &[ACTIONS], 0..40);
+        let level = if seed.is_multiple_of(2) { levels::ORDER_SUPPLEMENTS } else { NEWEST_LEVEL };
+        let mut world = World::new(seed, level, true);
+        let added = if level == NEWEST_LEVEL { NEWEST_ACTIONS } else { &[] };
+        take_steps(&mut world, &[ACTIONS, added], 0..40);
         world.deliver_everything();
         world.check_final_state();
         world.check_holds_sold_once();
@@ -59,12 +73,49 @@ impl World {
         Some(())
     }
 
-    /// Sells any reservation at a till. That must fail exactly while its link is being paid.
     fn collect_reservation(&mut self) -> Option<()> {
         let open = self.ledger.read(|reader| reader.reservations(PERFORMANCE)).unwrap();
         let (id, _customer, hold) = self.pick(open)?;
         let seats: Vec<_> = hold.places.iter().map(|seat| quote_key(PERFORMANCE, *seat).1).collect();
-        let reserved = Sale { places: RequestedSeats::Reserved(id), ..sale(&seats) };
+        self.sell_reservation(RequestedSeats::Reserved(id), seats, hold.order.is_some())
+    }
+
+    /// Sells some seats of a reservation together with some free ones. Its other seats must go back on sale.
+    fn change_reservation(&mut self) -> Option<()> {
+        // Picking seats can expire reservations, so it comes first.
+        let mut seats = self.pick_seats(false).unwrap_or_default();
+        let before = self.seat_statuses();
+        seats.retain(|seat| before[*seat as usize] == SeatStatus::Free && self.chance(50));
+        let adds_seat = !seats.is_empty();
+        let open = self.ledger.read(|reader| reader.reservations(PERFORMANCE)).unwrap();
+        let (id, _customer, hold) = self.pick(open)?;
+        let reserved = hold.places.iter().map(|seat| quote_key(PERFORMANCE, *seat).1);
+        let (kept, dropped): (Vec<SeatIndex>, Vec<SeatIndex>) = reserved.partition(|_seat| self.chance(60));
+        seats.extend(kept);
+        if seats.is_empty() {
+            return None;
+        }
+        seats.sort_unstable();
+        let selection = hold_seats("caller", &seats).selection;
+        if hold.order.is_none() {
+            self.quote_changed_reservation(quote_key(PERFORMANCE, hold.places[0]), &selection);
+        }
+        self.sell_reservation(RequestedSeats::Changed(id, selection), seats, hold.order.is_some())?;
+        let after = self.seat_statuses();
+        assert!(dropped.iter().all(|seat| after[*seat as usize] == SeatStatus::Free), "{}", self.trace());
+        self.reached.extend(adds_seat.then_some("SeatAdded"));
+        self.reached.extend((!dropped.is_empty()).then_some("ReservedSeatFreed"));
+        Some(())
+    }
+
+    /// Sells a reservation at a till. That must fail exactly while its link is being paid.
+    fn sell_reservation(
+        &mut self,
+        places: RequestedSeats,
+        seats: Vec<SeatIndex>,
+        is_being_paid: bool,
+    ) -> Option<()> {
+        let reserved = Sale { places, ..sale(&seats) };
         let sold = self.ring_up(
             Operation::Transact,
             0,
@@ -73,7 +124,7 @@ impl World {
             None,
             ClerkPermissions::default(),
         );
-        assert_eq!(sold.is_some(), hold.order.is_none(), "{}", self.trace());
+        assert_eq!(sold.is_none(), is_being_paid, "{}", self.trace());
         self.reached.insert(if sold.is_some() { "Collected" } else { "TillWaitedForLink" });
         sold
     }
