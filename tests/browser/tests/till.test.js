@@ -369,6 +369,10 @@ test("a reservation is changed in a small window, found by its ticket, and refun
   const lines = ada.getByTestId("basket").locator(".till-line");
   await find(ada, "quinn");
   await shows(ada.getByTestId("basket"), "Reserved for Quinn");
+  await ada.keyboard.press("Escape");
+  await shows(ada, "The reservation for Quinn was removed from this sale");
+  await find(ada, "quinn");
+  await shows(ada.getByTestId("basket"), "Reserved for Quinn");
   await type(ada, "djun\n");
   await shows(ada, "The reservation for Quinn was removed from this sale");
 
@@ -389,6 +393,10 @@ test("a reservation is changed in a small window, found by its ticket, and refun
   await press(ada, "Invoice");
   await answer(ada, { "Bill to": " " });
   await top(ada).locator("[name=note]:invalid:focus").waitFor();
+  // The node's own rejection names the field too, and omits the advice for API clients.
+  await ada.route("**/trades", (route) => route.continue({ postData: JSON.stringify({ ...route.request().postDataJSON(), note: "" }) }), { times: 1 });
+  await answer(ada, { "Bill to": "School" });
+  assert.equal(await top(ada).locator(".faults .notice").textContent(), "Bill to: Must not be empty.");
   await press(top(ada), "Cancel");
   const { booking, sold } = await ring(ada, "k\n");
   const isSold = places.map((place) => sold.places.some((seat) => seat.place_id === place.place_id));
@@ -411,6 +419,19 @@ test("a reservation is changed in a small window, found by its ticket, and refun
   assert.doesNotMatch(await top(ada).innerText(), /pay/i);
   await press(top(ada), "Refund approved");
   await shows(ada, "Reprint");
+});
+
+test("a tap waits for a screen that is still loading, and reports one that failed to load", async () => {
+  const tab = await ada.context().newPage();
+  const requested = new Promise((resolve) => void tab.route("**/till/menu.js", resolve));
+  await tab.route("**/till/receipt-list.js", (route) => route.abort());
+  await tab.goto("/till", { waitUntil: "commit" });
+  await press(tab, "Receipts");
+  await shows(tab, "This screen did not load");
+  await press(tab, "Menu");
+  await (await requested).continue();
+  await shows(top(tab), "Close the till");
+  await tab.close();
 });
 
 test("what an organizer refunds of a counter's sale is owed until a till pays it", async () => {

@@ -48,7 +48,7 @@ export class BasketPanel {
     this.add = button(t("till-add"), () => products(({ askProduct }) => askProduct(counter)), { key: "N" });
     this.giftCard = button(t("till-gift-card"), () => giftCards(({ askGiftCard }) => askGiftCard(counter)), { key: "G" });
     this.credit = button(t("till-to-credit"), () => giftCards(({ refundToCredit }) => refundToCredit(counter)));
-    this.clear = button(t("till-clear"), () => counter.endSale(), { key: "Escape" });
+    this.clear = button(t("till-clear"), () => this.#clearSale(), { key: "Escape" });
     this.element = make("section", { class: "card till-basket", "aria-label": t("till-tickets") },
       make("div", { class: "row-between" }, this.heading, row(this.add, this.clear)),
       make("div", { class: "till-lines" }, this.list, this.extras, this.last),
@@ -147,6 +147,14 @@ export class BasketPanel {
     });
     remove.ariaLabel = `${t("office-remove")}: ${item.title}`;
     return entry(item.title, item.details, item.price === undefined ? null : make("span", { class: "money" }, this.#money(item.price)), remove);
+  }
+
+  /** An Escape that was meant for a dialog must not drop a reservation unnoticed. */
+  #clearSale() {
+    const { basket } = this.counter;
+    const { reservation } = basket.items.find((item) => item.reservation) ?? basket;
+    this.counter.endSale();
+    if (reservation) basket.onDrop(reservation);
   }
 
   #nextType() {

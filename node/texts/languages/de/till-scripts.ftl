@@ -24,6 +24,7 @@ till-by-account = Stattdessen ein Marquee-Konto verwenden
 till-home-screen = Fügen Sie diese Seite zuerst zum Home-Bildschirm hinzu: Tippen Sie auf „Teilen“ und dann auf „Zum Home-Bildschirm“ (am Mac „Zum Dock hinzufügen“). Öffnen Sie sie dort. In Safari selbst wird die Einrichtung der Kasse nach einer Woche ohne Nutzung gelöscht.
 till-waiting = Noch keine Antwort
 till-waiting-words = Die Kasse fragt weiter, auch nach dem Neuladen, und nichts wird doppelt gebucht. Prüfen Sie das Netz und den Kassenrechner.
+till-not-loaded = Diese Ansicht wurde nicht geladen. Prüfen Sie die Verbindung und laden Sie die Seite neu.
 till-busy = Die vorige Eingabe läuft noch, daher wurde diese nicht gebucht. Bestätigen Sie sie gleich noch einmal.
 till-stop-waiting = Nicht länger warten
 

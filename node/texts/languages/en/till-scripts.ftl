@@ -26,6 +26,7 @@ till-by-account = Use a Marquee account instead
 till-home-screen = First add this page to the Home Screen: tap Share, then Add to Home Screen (on a Mac, Add to Dock). Open it from there. In Safari itself, the till’s setup is deleted after a week without use.
 till-waiting = Waiting for a response
 till-waiting-words = The till keeps retrying, even after a reload, and nothing is recorded twice. Check the network and the box office computer.
+till-not-loaded = This screen did not load. Check the connection and reload the page.
 till-busy = The previous transaction is still in progress, so this one was not recorded. Confirm it again in a moment.
 till-stop-waiting = Stop waiting
 

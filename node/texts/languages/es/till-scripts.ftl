@@ -24,6 +24,7 @@ till-by-account = Usar una cuenta de Marquee
 till-home-screen = Añada primero esta página a la pantalla de inicio: toque Compartir y luego Añadir a pantalla de inicio (en un Mac, Añadir al Dock). Ábrala desde allí. En Safari, la configuración de la caja se borra tras una semana sin uso.
 till-waiting = Aún no hay respuesta
 till-waiting-words = La caja sigue preguntando, también tras recargar, y nada se registra dos veces. Compruebe la red y el equipo de la taquilla.
+till-not-loaded = Esta pantalla no se ha cargado. Compruebe la conexión y recargue la página.
 till-busy = La operación anterior sigue en curso, así que esta no se ha registrado. Confírmela de nuevo en un momento.
 till-stop-waiting = Dejar de esperar
 
