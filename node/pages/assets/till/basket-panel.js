@@ -48,7 +48,7 @@ export class BasketPanel {
     this.add = button(t("till-add"), () => products(({ askProduct }) => askProduct(counter)), { key: "N" });
     this.giftCard = button(t("till-gift-card"), () => giftCards(({ askGiftCard }) => askGiftCard(counter)), { key: "G" });
     this.credit = button(t("till-to-credit"), () => giftCards(({ refundToCredit }) => refundToCredit(counter)));
-    this.clear = button(t("till-clear"), () => counter.endSale(), { key: "Escape" });
+    this.clear = button(t("till-clear"), () => this.#clearSale(), { key: "Escape" });
     this.element = make("section", { class: "card till-basket", "aria-label": t("till-tickets") },
       make("div", { class: "row-between" }, this.heading, row(this.add, this.clear)),
       make("div", { class: "till-lines" }, this.list, this.extras, this.last),
@@ -62,14 +62,14 @@ export class BasketPanel {
     if (!sells || (back && !basket.isExchangeable)) basket.giftCards = [];
     this.list.replaceChildren(
       ...basket.items.map((item) => this.#removable(basket.items, item)),
-      ...alike(reservation?.places ?? []).map((group) => this.#fixed(times(group, group[0].place), [group[0].kind, reservation?.name, reservation?.performanceLabel], group[0].price * group.length)),
+      ...(reservation ? [make("li", {}, aside(t("till-collecting", { name: reservation.name }), tickets(reservation.places.length)))] : []),
       ...(basket.hasSeats ? lines.map((line) => this.#line(line)) : groups(lines, ({ id, concession }) => [id, concession]).map((group) => this.#quantity(group))),
       ...basket.giftCards.map((card) => this.#removable(basket.giftCards, card)),
       ...(back && !sells ? [make("li", {}, aside(t("till-exchange-hint")))] : []),
     );
     this.heading.textContent = basket.count > 0 ? tickets(basket.count) : t("till-tickets");
     this.hint.textContent = basket.hasSeats ? t("till-empty") : t("till-empty-quantities");
-    this.last.hidden = sells || back !== null;
+    this.last.hidden = sells || back !== null || reservation !== null;
     if (this.last.hidden) this.forgetReceipt();
     this.clear.disabled = !this.last.hidden && basket.package === null;
     this.reserve.disabled = !sells || reservation !== null || back !== null;
@@ -147,6 +147,14 @@ export class BasketPanel {
     });
     remove.ariaLabel = `${t("office-remove")}: ${item.title}`;
     return entry(item.title, item.details, item.price === undefined ? null : make("span", { class: "money" }, this.#money(item.price)), remove);
+  }
+
+  /** An Escape that was meant for a dialog must not drop a reservation unnoticed. */
+  #clearSale() {
+    const { basket } = this.counter;
+    const { reservation } = basket.items.find((item) => item.reservation) ?? basket;
+    this.counter.endSale();
+    if (reservation) basket.onDrop(reservation);
   }
 
   #nextType() {
