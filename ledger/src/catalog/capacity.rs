@@ -116,6 +116,12 @@ impl AreaChange {
 }
 
 impl AreaCount {
+    /// Returns the counts of an area whose tickets are all free.
+    #[must_use]
+    pub fn with_capacity(capacity: u32) -> Self {
+        Self { capacity, ..Self::default() }
+    }
+
     /// Returns the number of held and booked tickets.
     #[must_use]
     pub const fn taken(self) -> u32 {

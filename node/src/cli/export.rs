@@ -1,5 +1,6 @@
 //! `marquee export`: exports a stopped node's data in third-party formats.
 
+use std::collections::BTreeMap;
 use std::fs::{self, File};
 use std::io::{self, Write};
 use std::net::SocketAddr;
@@ -231,7 +232,7 @@ fn write_performances(
             PerformancesFormat::Csv => {
                 let batch: Vec<_> =
                     batch.iter().map(|(_event, performance)| Arc::clone(performance)).collect();
-                csv_table::format_rows(&catalog, &batch)
+                csv_table::format_rows(&app.replica, &batch, &BTreeMap::new()).map_err(io::Error::other)?
             }
             PerformancesFormat::Ics => {
                 let mut document = new_calendar();

@@ -124,7 +124,7 @@ pub(crate) fn seeds() -> Vec<Vec<u8>> {
         (ImportFormat::Pretix, seating_plan),
         (ImportFormat::JsonLd, graph.to_string()),
         (ImportFormat::JsonLd, format!("<html><script type=\"application/ld+json\">{graph}</script></html>")),
-        (ImportFormat::Csv, csv_table::write(&catalog, std::slice::from_ref(performance))),
+        (ImportFormat::Csv, csv_table::write(&CATALOG.replica, std::slice::from_ref(performance)).unwrap()),
         (ImportFormat::Csv, SPREADSHEET.to_owned()),
         (ImportFormat::Csv, WORKSHEET.to_owned()),
         (ImportFormat::Calendar, exported.to_string()),

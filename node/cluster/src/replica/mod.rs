@@ -11,6 +11,7 @@ mod feature_level;
 pub mod follow_leader;
 mod local_reads;
 mod pending_keys;
+pub mod request_writes;
 mod seat_reports;
 mod snapshot;
 mod unindexed_orders;
@@ -27,6 +28,7 @@ use failure::{from_propose_error, unexpected_answer};
 use marquee_compile_once::compile_once;
 use marquee_ledger::holds::category_counts::SeatCounter;
 use marquee_ledger::operations::migration::MigrationPhase;
+use marquee_ledger::store::tables::AreaCount;
 use marquee_ledger::{AccountId, FatalError, LedgerNamespace, LedgerSnapshot, Limits, Request, RequestKey};
 use marquee_replication::{
     Group, GroupError, GroupId, GroupNetwork, GroupOptions, LeaderView, Level, NodeId, Store,
@@ -241,7 +243,10 @@ impl Replica {
         key: Option<RequestKey>,
         command: C,
     ) -> Result<C::Answer, Failure> {
-        let answer = self.propose(&command.with_key(key)).await?;
+        request_writes::note_proposal();
+        let result = self.propose(&command.with_key(key)).await;
+        request_writes::note_result(&result);
+        let answer = result?;
         if answer.is_transient() {
             return Err(Failure::Moved { group: self.0.id });
         }
@@ -770,5 +775,14 @@ impl CatalogSource for Replica {
 
     fn stored_seat_map(&self, hall: marquee_ledger::HallId, version: u32) -> Result<Option<SeatMap>, String> {
         self.seat_map(hall, version).map_err(|failure| failure.to_string())
+    }
+
+    fn stored_area_counts(
+        &self,
+        id: marquee_ledger::PerformanceId,
+    ) -> Result<Option<Vec<AreaCount>>, String> {
+        let Some(replica) = self.replica_for(Partition::Venue(id.partition())) else { return Ok(None) };
+        let counts = replica.snapshot().and_then(|state| Ok(state.ledger()?.area_counts(id)?));
+        counts.map(Some).map_err(|failure| failure.to_string())
     }
 }

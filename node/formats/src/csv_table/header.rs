@@ -11,6 +11,7 @@ use super::{COLUMNS, file_position};
 use crate::file_format::ImportParams;
 use crate::forms::amount::{CURRENCY_SYMBOLS, currency_from_word};
 use crate::import::builder::ImportBuilder;
+use crate::import::patch::capacity::{CAPACITY_COLUMN, WITHHELD_COLUMN};
 use crate::import::patch::common_ticket_type;
 use crate::table::{COLUMNS_MAX, HeaderRule, NAME_BYTES_MAX, header_candidates};
 
@@ -51,7 +52,7 @@ pub(crate) const COLUMN_ALIASES: [(&str, &str); 21] = [
 ];
 /// Informal column names in the supported languages, in lowercase and without accents, by canonical name.
 /// They apply only if no canonical name or alias maps to the same column.
-const INFORMAL_COLUMN_NAMES: [(&str, &str); 9] = [
+const INFORMAL_COLUMN_NAMES: [(&str, &str); 11] = [
     ("event", "show,film,movie,veranstaltung,titel,stuck,evento,titulo,obra,pelicula"),
     ("hall", "room,screen,auditorium,saal,ort,spielstatte,sala,lugar,recinto"),
     ("starts_at", "starts,date time,datetime,beginn,termin,inicio,fecha y hora"),
@@ -61,6 +62,8 @@ const INFORMAL_COLUMN_NAMES: [(&str, &str); 9] = [
     (PRICE_LIST_COLUMN, "preisliste,lista de precios"),
     ("currency", "wahrung,moneda"),
     (STATUS_COLUMN, "event status,estado"),
+    (CAPACITY_COLUMN, "kapazitat,aforo,capacidad"),
+    (WITHHELD_COLUMN, "withheld tickets"),
 ];
 /// A German column name that can mean the start, a deadline or a remark. It is ignored if other columns
 /// provide both the date and the time.

@@ -22,6 +22,7 @@
 //! | `image` | URL of the event's image | |
 //! | `shares_hall` | `yes` to allow an overlap with other performances in the hall, which is otherwise rejected | |
 //! | `on_sale_from` | start of the sale, as local time at the venue, or `planned`; overrides `on_sale_days` | |
+//! | `capacity`, `withheld` | tickets of each general admission area: `floor=600; terrace=80`, or one number if the hall is one area | |
 //!
 //! Columns may be in any order. Their names are case-insensitive, and some have aliases (`COLUMN_ALIASES`).
 //! Unknown columns are ignored with a note. The delimiter is a comma, semicolon, tab or pipe, whichever
@@ -37,13 +38,15 @@ pub mod header;
 pub mod start_time;
 mod terms;
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use csv::StringRecord;
 use marquee_ledger::PerformanceId;
 use marquee_ledger::plural::counted;
+use marquee_ledger::store::tables::AreaCount;
 use marquee_search::fold::fold;
+use marquee_state::catalog::CatalogSource;
 use marquee_state::catalog::cache::CatalogIndex;
 use marquee_state::catalog::entity::Performance;
 use marquee_state::catalog::validation::FieldFault;
@@ -64,13 +67,14 @@ use crate::forms::terms::PriceForm;
 use crate::import::builder::{
     FilePosition, ImportBuilder, ImportContext, ParsedPerformance, format_local_time,
 };
+use crate::import::patch::capacity::{CAPACITY_COLUMN, WITHHELD_COLUMN, format_cell};
 use crate::import::{CheckedImport, Diagnostic};
 use crate::numbers;
 use crate::sale_status::SkipReason;
 use crate::table::{TableReader, starts_with_totals_word};
 
 /// Column names in export order.
-pub const COLUMNS: [&str; 16] = [
+pub const COLUMNS: [&str; 18] = [
     "id",
     "key",
     "event",
@@ -87,6 +91,8 @@ pub const COLUMNS: [&str; 16] = [
     "shares_hall",
     "on_sale_from",
     "formats",
+    CAPACITY_COLUMN,
+    WITHHELD_COLUMN,
 ];
 /// The ticket type of a price that names none.
 pub(crate) const DEFAULT_CONCESSION: &str = "adult";
@@ -560,6 +566,8 @@ fn column_for_error(fault: &FieldFault) -> &'static str {
         "accessibility" => "accessibility",
         "formats" => "formats",
         "id" => "id",
+        CAPACITY_COLUMN => CAPACITY_COLUMN,
+        WITHHELD_COLUMN => WITHHELD_COLUMN,
         // The error applies to the whole row.
         "" => "",
         _prices => "prices",
@@ -615,9 +623,11 @@ pub(crate) fn move_default_first(concessions: &mut [String]) {
 }
 
 /// Exports performances with a header row. Performances whose hall is unknown are omitted.
-#[must_use]
-pub fn write(catalog: &CatalogIndex, performances: &[Arc<Performance>]) -> String {
-    format_header_row() + &format_rows(catalog, performances)
+///
+/// # Errors
+/// See [`format_rows`].
+pub fn write(source: &dyn CatalogSource, performances: &[Arc<Performance>]) -> Result<String, String> {
+    Ok(format_header_row() + &format_rows(source, performances, &BTreeMap::new())?)
 }
 
 /// Returns the header row.
@@ -626,14 +636,40 @@ pub fn format_header_row() -> String {
     CsvDialect::COMMA.format_row(COLUMNS)
 }
 
-/// Returns one row per performance.
-#[must_use]
-pub fn format_rows(catalog: &CatalogIndex, performances: &[Arc<Performance>]) -> String {
-    let records = performances.iter().filter_map(|performance| performance_record(catalog, performance));
-    CsvDialect::COMMA.format_rows(records)
+/// Returns one row per performance. `remote` has the area counts of those whose venue has no replica in `source`.
+///
+/// # Errors
+/// Returns a message if reading the state fails.
+pub fn format_rows(
+    source: &dyn CatalogSource,
+    performances: &[Arc<Performance>],
+    remote: &BTreeMap<PerformanceId, Vec<AreaCount>>,
+) -> Result<String, String> {
+    let catalog = source.catalog().read();
+    let mut maps = BTreeMap::new();
+    let mut records = Vec::new();
+    for performance in performances {
+        let counts = source.stored_area_counts(performance.id)?;
+        let counts = counts.or_else(|| remote.get(&performance.id).cloned()).unwrap_or_default();
+        let version = (performance.hall, performance.seat_map_version);
+        if !counts.is_empty() && !maps.contains_key(&version) {
+            maps.insert(version, source.stored_seat_map(version.0, version.1)?);
+        }
+        let map = maps.get(&version).and_then(Option::as_ref);
+        let cell = |number: fn(AreaCount) -> u32| {
+            map.map(|map| format_cell(map, &counts, number)).unwrap_or_default()
+        };
+        let numbers = [cell(|count| count.capacity), cell(AreaCount::withheld_with_comps)];
+        records.extend(performance_record(&catalog, performance, numbers));
+    }
+    Ok(CsvDialect::COMMA.format_rows(records))
 }
 
-fn performance_record(catalog: &CatalogIndex, performance: &Performance) -> Option<[String; COLUMNS.len()]> {
+fn performance_record(
+    catalog: &CatalogIndex,
+    performance: &Performance,
+    [capacity, withheld]: [String; 2],
+) -> Option<[String; COLUMNS.len()]> {
     let hall = catalog.hall(performance.hall)?;
     let event = catalog.event_or_draft(performance.event)?;
     let terms = TermsForm::from_performance(performance, hall.map_summary(performance.seat_map_version)?);
@@ -672,6 +708,8 @@ fn performance_record(catalog: &CatalogIndex, performance: &Performance) -> Opti
             _ => String::new(),
         },
         terms.formats.unwrap_or_default().join("; "),
+        capacity,
+        withheld,
     ])
 }
 

@@ -13,6 +13,7 @@ use crate::forms::amount::{
     currency_from_prices, currency_from_word, normalize_currency_code, parse_amount_with_code,
 };
 use crate::import::builder::{ImportBuilder, ParsedPerformance};
+use crate::import::patch::capacity::{CAPACITY_COLUMN, WITHHELD_COLUMN};
 use crate::import::patch::{PriceScope, TermsPatch};
 
 /// Words that remove a price or empty a list.
@@ -41,6 +42,8 @@ impl CsvParser<'_> {
         if cell("shares_hall").is_some() {
             patch.shares_hall = Some(self.read_yes_no(record, "shares_hall", errors));
         }
+        self.field(record, CAPACITY_COLUMN).clone_into(&mut patch.capacity.capacity);
+        self.field(record, WITHHELD_COLUMN).clone_into(&mut patch.capacity.withheld);
         patch
     }
 

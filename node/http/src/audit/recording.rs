@@ -9,7 +9,7 @@ use axum::middleware::Next;
 use axum::response::{IntoResponse, Response};
 use futures_util::future::BoxFuture;
 use marquee_cluster::audit_notes::{self, AuditNotes};
-use marquee_cluster::replica::follow_leader;
+use marquee_cluster::replica::{follow_leader, request_writes};
 use marquee_cluster::trace;
 use marquee_ledger::{ConversationId, OrderId, OrganizationId, TicketId};
 use marquee_services::context::access::is_allowed;
@@ -111,6 +111,7 @@ async fn run_to_completion(app: &App, route: &Route, handled: BoxFuture<'static,
     if route.method.is_safe() {
         return handled.await;
     }
+    let handled = request_writes::track(handled);
     let handled = follow_leader::inherit(tokio::time::timeout(app.settings.limits.request_timeout, handled));
     match tokio::spawn(trace::scope(trace::current(), handled)).await {
         Ok(Ok(response)) => response,

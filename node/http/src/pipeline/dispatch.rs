@@ -19,7 +19,7 @@ use axum::http::request::Parts;
 use axum::http::{HeaderMap, HeaderName, HeaderValue, Method, header};
 use axum::response::{IntoResponse, Response};
 use bytes::Bytes;
-use marquee_cluster::replica::{Failure, follow_leader};
+use marquee_cluster::replica::{Failure, follow_leader, request_writes};
 use marquee_cluster::rpc::leader_client::{RpcError, RpcResponse};
 use marquee_cluster::rpc::move_retry::{AttemptOutcome, retry_while_moving};
 use marquee_cluster::rpc::{HttpRequest, Reply, RpcRequest, move_retry};
@@ -342,8 +342,11 @@ async fn handle_anywhere(front: &GroupServer, mut parts: Parts, body: Body) -> R
     follow_leader::enable(handle_locally(front, Request::from_parts(parts, body))).await
 }
 
-async fn handle_locally(server: &GroupServer, request: Request) -> Response {
-    match server.router.clone().oneshot(request).await {
+pub(super) async fn handle_locally(server: &GroupServer, request: Request) -> Response {
+    let is_read = request.method().is_safe();
+    let handled = server.router.clone().oneshot(request);
+    let result = if is_read { handled.await } else { request_writes::track(handled).await };
+    match result {
         Ok(response) => response,
         Err(never) => match never {},
     }

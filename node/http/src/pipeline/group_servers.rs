@@ -24,12 +24,11 @@ use marquee_ledger::{OrderId, PerformanceId};
 use marquee_replication::transport::{FrameReceiver, TransportError};
 use marquee_replication::{GroupId, LeaderView, NodeId, ObservedVote};
 use marquee_services::holds::live::{SeatStreamItem, SeatWatch};
-use marquee_services::problem::CommandDisposition;
+use marquee_services::problem::{CommandDisposition, ProblemCode, kinds};
 use marquee_state::directory::DIRECTORY_GROUP;
 use marquee_state::partition::Partition;
 use parking_lot::RwLock;
 use tokio::sync::watch;
-use tower::ServiceExt;
 
 use crate::App;
 use crate::limits::shedding::count_purchase;
@@ -299,17 +298,15 @@ pub(crate) async fn handle_as_leader(
     }
     let _purchase = routing::find_route(request.method(), request.uri().path())
         .and_then(|found| count_purchase(&replica.context().load, found.route));
-    let mut response = match server.router.clone().oneshot(request).await {
-        Ok(response) => response,
-        Err(never) => match never {},
-    };
+    let mut response = super::dispatch::handle_locally(server, request).await;
     let fate = response.extensions_mut().remove::<CommandDisposition>().unwrap_or_default();
     let is_home_still = {
         let view = replica.watch_leader();
         let view = view.borrow();
         view.is_home && view.term == term
     };
-    match fate {
+    let code = response.extensions().get::<ProblemCode>().map(|problem| problem.0);
+    let result = match fate {
         CommandDisposition::Unknown => Err(CommandDisposition::Unknown),
         CommandDisposition::Moved => Err(CommandDisposition::Moved),
         // The read may have missed rows that a shard move has deleted since the request began.
@@ -328,7 +325,11 @@ pub(crate) async fn handle_as_leader(
         CommandDisposition::Sealed | CommandDisposition::NotHome(_) => {
             Err(CommandDisposition::NotHome(replica.id()))
         }
-    }
+    };
+    // The disposition describes only the last command, and an earlier one may have been applied.
+    result.map_err(
+        |fate| if code == Some(kinds::OUTCOME_UNKNOWN.code) { CommandDisposition::Unknown } else { fate },
+    )
 }
 
 /// Returns whether a request must be retried, because this node's directory has its venue in another group.

@@ -26,7 +26,7 @@ use crate::{Problem, RequestContext, kinds};
 /// Maximum number of performances in one change. A larger one is rejected.
 pub const PERFORMANCES_MAX: usize = 10_000;
 /// Maximum number of commands in flight. The Raft leader paces and batches them.
-pub(crate) const IN_FLIGHT_MAX: usize = 128;
+const IN_FLIGHT_MAX: usize = 128;
 /// Maximum number of performances that a rejection names.
 const NAMED_MAX: usize = 5;
 

@@ -19,6 +19,7 @@ mod restrictions;
 pub mod review_queries;
 pub mod reviews;
 pub mod scheduling;
+mod setup;
 pub mod standing;
 pub(crate) mod step_keys;
 pub mod strict_times;
@@ -34,7 +35,9 @@ use marquee_ledger::catalog::terms::{DEFAULT_DURATION_MS, HallOccupancy, Resched
 use marquee_ledger::{AccountId, EventId, OrganizationId, PerformanceId, RequestKey, VenueId};
 use marquee_state::catalog::ActionRequest;
 use marquee_state::catalog::cache::CatalogIndex;
-use marquee_state::catalog::command::{Action, Actor, CreatedEntity, Outcome, PerformanceOffer, Refusal};
+use marquee_state::catalog::command::{
+    Action, Actor, CreatedEntity, Outcome, PerformanceOffer, PerformanceSetup, Refusal,
+};
 use marquee_state::catalog::entity::{Performance, Schedule, VenueDetails};
 use marquee_state::catalog::publication::PublicationAction;
 use marquee_state::catalog::rules::{TaxSetting, validate_currency_change};
@@ -73,6 +76,8 @@ pub struct CatalogWriter {
 /// Data that is stored with an action's result, and that the released action has no field for.
 pub(crate) enum ActionSupplement {
     Terms(Box<RecordSupplement>),
+    /// The terms of a new performance, with its capacity and admission rules.
+    Setup(Box<RecordSupplement>, Box<PerformanceSetup>),
     /// The notes for visitors and the ticket policies.
     Events(Vec<String>, Vec<TicketPolicy>),
 }
@@ -192,6 +197,9 @@ impl CatalogWriter {
         let is_own_group = context.owning_group(partition, self.replica.id()) == self.replica.id();
         let answer = match supplement {
             Some(ActionSupplement::Terms(terms)) => self.submit_with_terms(key, command, terms).await?,
+            Some(ActionSupplement::Setup(terms, setup)) => {
+                self.submit_with_setup(key, command, terms, setup).await?
+            }
             Some(ActionSupplement::Events(notes, policies)) => {
                 self.submit_events(key, command, notes, policies).await?
             }

@@ -2,18 +2,16 @@
 
 use std::sync::Arc;
 
-use futures_util::future::join_all;
 use marquee_compile_once::compile_once;
-use marquee_ledger::catalog::capacity::{AreaChange, CapacityChange};
-use marquee_ledger::{Command, PerformanceId, RequestKey};
+use marquee_ledger::{PerformanceId, RequestKey};
 use marquee_state::catalog::cache::CatalogIndex;
-use marquee_state::catalog::command::Outcome;
+use marquee_state::catalog::command::{Outcome, PerformanceSetup};
 use marquee_state::catalog::entity::Performance;
 use marquee_state::organizations::{Permission, Resource};
 
 use super::CatalogWriter;
 use super::scheduling::{NewPerformance, end_ms, find_existing};
-use crate::catalog::capacity::{IN_FLIGHT_MAX, read_areas};
+use super::setup::{copy_capacity, created_performance};
 use crate::door::admission_window::AdmissionWindow;
 use crate::sales::has_seats;
 use crate::{Problem, RequestContext};
@@ -88,8 +86,8 @@ impl Repetition {
         self.performances.iter().any(|new| new.offer.schedule.shares_hall())
     }
 
-    /// Creates the performances that do not exist yet, adding each outcome to `created`. Then gives all of them the
-    /// admission window, so that a repeated call completes an interrupted one. Returns the ids of all.
+    /// Creates the performances that do not exist yet, each with its capacity and admission window, and adds the outcomes
+    /// to `created`. Then gives the existing ones the window too. Returns the ids of all.
     ///
     /// # Errors
     /// See [`CatalogWriter::create_performances`]. A window also needs the permission to manage the venue's box office.
@@ -107,22 +105,14 @@ impl Repetition {
         if let Some(hall) = hall.filter(|_hall| !self.window.is_empty()) {
             context.authorize(Permission::ManageBoxOffice, Resource::Venue(hall.venue))?;
         }
-        let capacity = self.read_model_capacity(context).await?;
-        let result = writer.create_performances(key, &self.performances, created).await;
-        // A repeated call skips the existing performances, so those of an interrupted call get their capacity now.
-        if let Some((version, areas)) = capacity {
-            for batch in created.chunks(IN_FLIGHT_MAX) {
-                let mut writes = Vec::new();
-                for id in batch.iter().filter_map(created_performance) {
-                    let change = CapacityChange::new(id, version, areas.clone());
-                    writes.push(replica.submit(None, Command::SetCapacity(Box::new(change))));
-                }
-                for answer in join_all(writes).await {
-                    answer?.result?;
-                }
-            }
+        let Some(first) = self.performances.first() else { return Ok(Vec::new()) };
+        let mut setup = self.read_model_capacity(context).await?;
+        setup.admission = self.window.rules_for_new(replica, first.hall.partition()).await?;
+        let mut performances = self.performances.clone();
+        for new in &mut performances {
+            new.setup.clone_from(&setup);
         }
-        result?;
+        writer.create_performances(key, &performances, created).await?;
         let ids = self.stored_ids(&replica.catalog_cache().read(), created);
         self.window.apply(replica, &ids).await?;
         Ok(ids)
@@ -135,8 +125,7 @@ impl Repetition {
     #[compile_once]
     pub async fn capacities(&self, context: &RequestContext) -> Result<Vec<(String, u32)>, Problem> {
         let Some(new) = self.performances.first() else { return Ok(Vec::new()) };
-        let copied = self.read_model_capacity(context).await?;
-        let changes = copied.map(|(_version, changes)| changes).unwrap_or_default();
+        let changes = self.read_model_capacity(context).await?.areas;
         let replica = context.replica();
         let hall = replica.catalog_cache().read().hall(new.hall).cloned();
         let Some(hall) = hall else { return Ok(Vec::new()) };
@@ -150,34 +139,11 @@ impl Repetition {
         Ok(capacities)
     }
 
-    /// Returns the seat map version of the new performances with the model's numbers for its areas, or `None` if the
-    /// model has the hall's defaults.
-    async fn read_model_capacity(
-        &self,
-        context: &RequestContext,
-    ) -> Result<Option<(u32, Vec<AreaChange>)>, Problem> {
-        let (Some(model), Some(new)) = (&self.model, self.performances.first()) else { return Ok(None) };
-        let counts = read_areas(context, model).await?;
-        let replica = context.replica();
-        let hall = replica.catalog_cache().read().hall(new.hall).cloned();
-        let Some(hall) = hall.filter(|_hall| !counts.is_empty()) else { return Ok(None) };
-        let version = new.offer.seat_map_version.unwrap_or_else(|| hall.latest_map_version());
-        let Some(map) = replica.seat_map(hall.id, version)? else { return Ok(None) };
-        // A guest in a shared hall must not admit more people than the host does.
-        let owns_hall = context.is_allowed(Permission::EditCatalog, Resource::Hall(hall.id));
-        let mut areas = Vec::new();
-        for (index, target) in (0..=u16::MAX).zip(&map.areas) {
-            let Some((_area, count)) = counts.iter().find(|(area, _count)| area.key == target.key) else {
-                continue;
-            };
-            let is_kept = count.is_overridden && (owns_hall || count.capacity <= target.capacity);
-            let capacity = is_kept.then_some(count.capacity);
-            let withheld = count.withheld_with_comps().min(capacity.unwrap_or(target.capacity));
-            if is_kept || withheld > 0 {
-                areas.push(AreaChange::new(index, capacity, Some(withheld)));
-            }
-        }
-        Ok((!areas.is_empty()).then_some((version, areas)))
+    async fn read_model_capacity(&self, context: &RequestContext) -> Result<PerformanceSetup, Problem> {
+        let (Some(model), Some(new)) = (&self.model, self.performances.first()) else {
+            return Ok(PerformanceSetup::default());
+        };
+        Ok(copy_capacity(context, model, new).await?)
     }
 
     /// Returns the ids by start time. Those that have not reached this node's catalog yet come last.
@@ -192,10 +158,6 @@ impl Repetition {
             .filter(|id| catalog.performance_or_draft(*id).is_none());
         stored.map(|performance| performance.id).chain(pending).collect()
     }
-}
-
-fn created_performance(outcome: &Outcome) -> Option<PerformanceId> {
-    if let Outcome::Created(entities) = outcome { entities.first()?.performance() } else { None }
 }
 
 fn has_no_seats(catalog: &CatalogIndex, new: &NewPerformance) -> bool {

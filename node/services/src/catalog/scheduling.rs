@@ -11,7 +11,7 @@ use marquee_compile_once::compile_once;
 use marquee_ledger::catalog::terms::{DEFAULT_DURATION_MS, PerformanceStatus};
 use marquee_ledger::{EventId, HallId, PerformanceId, RequestKey};
 use marquee_state::catalog::cache::CatalogIndex;
-use marquee_state::catalog::command::{Action, Outcome, PerformanceOffer};
+use marquee_state::catalog::command::{Action, Outcome, PerformanceOffer, PerformanceSetup};
 use marquee_state::catalog::entity::{Performance, Schedule};
 use marquee_state::catalog::terms::RecordSupplement;
 use tokio::sync::Mutex;
@@ -25,11 +25,13 @@ pub(super) const IN_FLIGHT_MAX: usize = 128;
 pub(super) const HALL_IN_USE: &str = "the hall is in use at that time";
 
 /// A performance to create.
+#[derive(Clone)]
 pub struct NewPerformance {
     pub(crate) event: EventId,
     pub(crate) hall: HallId,
     pub(crate) offer: PerformanceOffer,
     supplement: RecordSupplement,
+    pub(super) setup: PerformanceSetup,
     /// Whether it shares the hall only with its own event, as the slots of timed entry do.
     pub(super) is_timed_slot: bool,
 }
@@ -55,13 +57,8 @@ pub(super) struct SlotChecker<'c> {
 impl NewPerformance {
     /// Describes a performance with the resolved `offer` and `supplement`.
     #[must_use]
-    pub const fn new(
-        event: EventId,
-        hall: HallId,
-        offer: PerformanceOffer,
-        supplement: RecordSupplement,
-    ) -> Self {
-        Self { event, hall, offer, supplement, is_timed_slot: false }
+    pub fn new(event: EventId, hall: HallId, offer: PerformanceOffer, supplement: RecordSupplement) -> Self {
+        Self { event, hall, offer, supplement, setup: PerformanceSetup::default(), is_timed_slot: false }
     }
 
     /// Returns a stored performance that occupies the hall at that time. A timed slot ignores those of its own event.
@@ -145,7 +142,12 @@ impl CatalogWriter {
             let mut writes = Vec::new();
             for new in batch {
                 let key = derive_key(key, [new.event.0, new.hall.0, new.offer.schedule.starts_at_ms.into()]);
-                writes.push(writer.write_with_terms(key, new.to_action(), new.supplement.clone()));
+                writes.push(writer.create_with_setup(
+                    key,
+                    new.to_action(),
+                    new.supplement.clone(),
+                    new.setup.clone(),
+                ));
             }
             let mut failure = None;
             for (result, new) in join_all(writes).await.into_iter().zip(batch) {

@@ -4,10 +4,10 @@ use std::sync::Arc;
 
 use marquee_cluster::replica::Replica;
 use marquee_compile_once::compile_once;
-use marquee_ledger::catalog::capacity::{AreaChange, CAPACITY_MAX, CapacityChange};
-use marquee_ledger::{Command, EventId, HallId, RequestKey, VenueId};
+use marquee_ledger::catalog::capacity::{AreaChange, CAPACITY_MAX};
+use marquee_ledger::{EventId, HallId, RequestKey, VenueId};
 use marquee_state::catalog::cache::{CatalogIndex, CatalogUsage};
-use marquee_state::catalog::command::{Action, CreatedEntity, Outcome, PerformanceOffer};
+use marquee_state::catalog::command::{Action, Outcome, PerformanceOffer, PerformanceSetup};
 use marquee_state::catalog::entity::{EventDetails, Hall, PriceCategory, VenueDetails};
 use marquee_state::catalog::publication::PublicationAction;
 use marquee_state::catalog::seat_map::{SeatColumns, SeatMap, Section, StandingArea};
@@ -164,7 +164,7 @@ async fn schedule_and_publish(
 ) -> Result<(), Problem> {
     let StandingEvent { place, capacity, mut offer, supplement, .. } = *standing;
     let step = |nth: u64| key.map(|key| derive_idempotency_key(key, nth));
-    let mut override_in_version = None;
+    let mut setup = PerformanceSetup::default();
     let hall = match place {
         StandingPlace::NewVenue(details, category) => {
             let created = writer.create(step(0), create_venue(&details)).await?;
@@ -180,23 +180,16 @@ async fn schedule_and_publish(
         StandingPlace::Hall(hall) => {
             let version = hall.latest_map_version();
             if standing_capacity(&writer.replica, &hall, version) != Some(capacity) {
-                override_in_version = Some(version);
+                setup = PerformanceSetup::for_areas(version, vec![AreaChange::new(0, Some(capacity), None)]);
             }
             offer.seat_map_version = Some(version);
             hall.id
         }
     };
     let action = Action::CreatePerformance { key: None, event, event_owner: None, hall, offer };
-    let outcome = writer.write_with_terms(step(2), action, supplement).await?;
+    writer.create_with_setup(step(2), action, supplement, setup).await?;
     // The draft is complete, and can also be published from its page.
     undo.clear();
-    if let Some(version) = override_in_version
-        && let Outcome::Created(created) = &outcome
-        && let [CreatedEntity::Performance(id)] = created.as_slice()
-    {
-        let change = CapacityChange::new(*id, version, vec![AreaChange::new(0, Some(capacity), None)]);
-        writer.replica.submit(step(4), Command::SetCapacity(Box::new(change))).await?.result?;
-    }
     writer.write(step(3), Action::Publication(PublicationAction::Publish([event].into()))).await?;
     Ok(())
 }

@@ -50,6 +50,22 @@ impl AdmissionWindow {
         self.opens_minutes_before.is_none() && self.closes_minutes_after.is_none()
     }
 
+    /// Returns the admission rules of a new performance at a venue: the venue's, with this window. Without a window, it
+    /// needs no rules of its own.
+    pub(crate) async fn rules_for_new(
+        self,
+        replica: &Replica,
+        venue: u32,
+    ) -> Result<Option<AdmissionRules>, Problem> {
+        if self.is_empty() {
+            return Ok(None);
+        }
+        // No performance has this id, so the query returns the venue's rules.
+        let query = DoorRulesQuery::new(vec![PerformanceId::from_parts(0, venue, 0)]);
+        let mut rules = replica.query_nearest(Partition::Venue(venue), query).await?;
+        Ok(rules.pop().map(|rules| self.overlay(rules)))
+    }
+
     /// Gives performances of one venue this window. They keep their other rules, such as gates and re-entry.
     pub(crate) async fn apply(
         self,

@@ -15,6 +15,7 @@ use std::time::Duration;
 
 use axum_core::response::{IntoResponse, Response};
 use http::{HeaderValue, StatusCode, header};
+use marquee_cluster::replica::request_writes;
 use marquee_replication::GroupId;
 use marquee_state::catalog::validation::FieldFault;
 use serde::Serialize;
@@ -29,6 +30,10 @@ pub const PROBLEM_JSON: &str = "application/problem+json";
 /// mostly problems, so they should not have to grow.
 const INITIAL_BODY_BYTES: usize = 768;
 const INITIAL_HEADERS: usize = 12;
+/// Begins the advice of every kind which promises that nothing has changed.
+const NOT_PROCESSED: &str = "The request was not processed. ";
+/// Replaces [`NOT_PROCESSED`] once the request has written.
+const PARTLY_PROCESSED: &str = "A part of the request may have been applied. ";
 
 /// Response extension with the problem code of an error response.
 #[derive(Debug, Clone, Copy)]
@@ -259,8 +264,18 @@ impl Problem {
             words.push_str(letters.as_str());
             words.push_str(if sentence.ends_with(['.', '!', '?']) { " " } else { ". " });
         }
-        words.push_str(kind.advice);
+        if self.is_after_partial_write() {
+            words.push_str(PARTLY_PROCESSED);
+            words.push_str(kind.advice.trim_start_matches(NOT_PROCESSED));
+        } else {
+            words.push_str(kind.advice);
+        }
         words
+    }
+
+    /// Returns whether the kind's promise that nothing has changed holds only for the request's last command.
+    fn is_after_partial_write(&self) -> bool {
+        self.0.kind.advice.starts_with(NOT_PROCESSED) && request_writes::has_written()
     }
 
     /// Returns the invalid fields of the body.
@@ -280,6 +295,8 @@ impl IntoResponse for Problem {
     fn into_response(self) -> Response {
         let status = self.status();
         let ProblemInner { kind, errors, members, retry_after, fate, .. } = &*self.0;
+        let is_in_doubt = status == StatusCode::SERVICE_UNAVAILABLE && self.is_after_partial_write();
+        let kind: &ProblemKind = if is_in_doubt { kinds::OUTCOME_UNKNOWN } else { kind };
         let body = ProblemBody {
             r#type: ["/docs#problem-", kind.code].concat(),
             title: kind.title,

@@ -3,7 +3,10 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
+use marquee_ledger::box_office::OfficeCommand;
+use marquee_ledger::catalog::capacity::{AreaChange, CapacityChange};
 use marquee_ledger::catalog::terms::RefundPolicy;
+use marquee_ledger::door::{AdmissionRules, DoorCommand};
 use marquee_ledger::gift_cards::products::CardProduct;
 use marquee_ledger::{AccountId, Currency, EventId, HallId, PerformanceId, VenueId};
 use marquee_replication::Level;
@@ -97,6 +100,57 @@ pub enum Command {
         /// A policy for each event, in the command's order.
         policies: Vec<TicketPolicy>,
     },
+    /// Creates a performance like [`WithTerms`](Self::WithTerms), together with its capacity and admission rules.
+    #[stored(since = 23, fields = 3, prefixed)]
+    WithSetup {
+        /// A `CreatePerformance` with resolved terms. Other actions ignore the supplement and the setup.
+        command: Box<ActionRequest>,
+        /// The performance's inheritance and quantity limits.
+        supplement: Box<RecordSupplement>,
+        /// If the ledger rejects it, no performance is created.
+        setup: Box<PerformanceSetup>,
+    },
+}
+
+/// The settings of a performance that only the ledger stores. The default keeps those of the hall and the venue.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Stored, Deserialize)]
+#[stored(since = 23, fields = 3)]
+pub struct PerformanceSetup {
+    /// The seat map version to which the area indices refer.
+    pub seat_map_version: u32,
+    /// The areas with their own capacity or withheld tickets.
+    pub areas: Vec<AreaChange>,
+    /// The performance's own admission rules.
+    pub admission: Option<AdmissionRules>,
+}
+
+impl PerformanceSetup {
+    /// Describes the numbers of some areas, without admission rules.
+    #[must_use]
+    pub const fn for_areas(seat_map_version: u32, areas: Vec<AreaChange>) -> Self {
+        Self { seat_map_version, areas, admission: None }
+    }
+
+    /// Returns whether it changes nothing.
+    #[must_use]
+    pub const fn is_empty(&self) -> bool {
+        self.areas.is_empty() && self.admission.is_none()
+    }
+
+    /// Returns the ledger commands that give a performance these settings.
+    #[must_use]
+    pub fn to_commands(&self, id: PerformanceId) -> Vec<marquee_ledger::Command> {
+        let mut commands = Vec::new();
+        if !self.areas.is_empty() {
+            let change = CapacityChange::new(id, self.seat_map_version, self.areas.clone());
+            commands.push(marquee_ledger::Command::SetCapacity(Box::new(change)));
+        }
+        if let Some(rules) = &self.admission {
+            let command = OfficeCommand::Door(DoorCommand::SetRules(Some(id), rules.clone()));
+            commands.push(marquee_ledger::Command::Office(id.office(), Box::new(command)));
+        }
+        commands
+    }
 }
 
 impl Command {
@@ -106,6 +160,7 @@ impl Command {
         match self {
             Self::Act(request) => Some(request),
             Self::WithTerms { command, .. }
+            | Self::WithSetup { command, .. }
             | Self::WithVisitorNotes { command, .. }
             | Self::WithTicketPolicies { command, .. } => Some(command),
             Self::SetEventTerms { .. }

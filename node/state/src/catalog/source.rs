@@ -1,6 +1,7 @@
 //! Read access to the catalog, for code below the cluster layer.
 
-use marquee_ledger::HallId;
+use marquee_ledger::store::tables::AreaCount;
+use marquee_ledger::{HallId, PerformanceId};
 
 use super::CatalogCache;
 use super::seat_map::SeatMap;
@@ -15,4 +16,10 @@ pub trait CatalogSource: Sync {
     /// # Errors
     /// Returns a message if reading the state fails.
     fn stored_seat_map(&self, hall: HallId, version: u32) -> Result<Option<SeatMap>, String>;
+
+    /// Returns the counts of a performance's areas, or `None` if this node has no replica of its venue.
+    ///
+    /// # Errors
+    /// Returns a message if reading the state fails.
+    fn stored_area_counts(&self, id: PerformanceId) -> Result<Option<Vec<AreaCount>>, String>;
 }

@@ -221,6 +221,16 @@ macro_rules! components {
                     Self::Elsewhere | Self::KeyReused | Self::Unreadable => false,
                 }
             }
+
+            /// Returns whether the command was carried out, now or in an earlier attempt with the same key.
+            #[must_use]
+            pub const fn is_accepted(&self) -> bool {
+                match self {
+                    Self::Ledger(answer) => answer.result.is_ok(),
+                    $(Self::$component(decision) => decision.is_ok(),)*
+                    Self::Elsewhere | Self::KeyReused | Self::Unreadable => false,
+                }
+            }
         }
 
         /// Returns all of a group's public data as of one commit.

@@ -292,7 +292,7 @@ async fn csv_import_is_idempotent() {
     let written = {
         let catalog = show.house.app.replica.catalog_cache().read();
         let performances: Vec<_> = catalog.performances_of(show.event).cloned().collect();
-        csv_table::write(&catalog, &performances)
+        csv_table::write(&show.house.app.replica, &performances).unwrap()
     };
     assert_eq!(written.lines().count(), 5, "{written}");
     assert!(

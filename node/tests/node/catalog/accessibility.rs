@@ -61,7 +61,7 @@ async fn accessibility_features_appear_in_api_pages_search_and_exports() {
 fn assert_features_exported(show: &SalesFixture) {
     let catalog = show.house.app.replica.catalog_cache().read();
     let performance = catalog.performance(show.performance).unwrap();
-    let line = csv_table::format_rows(&catalog, std::slice::from_ref(performance));
+    let line = csv_table::write(&show.house.app.replica, std::slice::from_ref(performance)).unwrap();
     assert!(line.contains(",captions; sign_language; hearing,"), "{line}");
     let summary = catalog.hall(performance.hall).unwrap().map_summary(performance.seat_map_version).unwrap();
     let terms = TermsForm::from_performance(performance, summary);

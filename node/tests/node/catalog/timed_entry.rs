@@ -1,10 +1,24 @@
 //! A museum with a slot every half hour: repeating, the day picker, and free tickets.
 
+use std::future::poll_fn;
+use std::task::Poll;
+
+use axum::response::IntoResponse;
 use marquee_cluster::load::WorkClass;
+use marquee_cluster::replica::request_writes;
 use marquee_ledger::{EventId, HallId, PerformanceId};
-use marquee_state::accounts::Role;
+use marquee_services::catalog::CatalogWriter;
+use marquee_services::catalog::repetition::Repetition;
+use marquee_services::catalog::scheduling::NewPerformance;
+use marquee_services::door::admission_window::AdmissionWindow;
+use marquee_services::problem::ProblemCode;
+use marquee_services::{Problem, RequestContext};
+use marquee_state::accounts::{Role, Roles, SessionId};
 use marquee_state::catalog::Action;
+use marquee_state::catalog::entity::Schedule;
 use marquee_state::catalog::seat_map::SeatColumns;
+use marquee_state::catalog::terms::TermsRequest;
+use marquee_state::catalog::validation::FieldFaults;
 use serde_json::{Value, json};
 
 use crate::back_office::{element_text, expect_redirect, invalid_fields, organizer_browser, override_fields};
@@ -49,6 +63,31 @@ impl Museum {
         body.as_object_mut().unwrap().extend(changes.as_object().unwrap().clone());
         send_as_organizer(&self.show, "POST", &format!("/v1/performances/{}/repetitions", self.first), &body)
             .await
+    }
+
+    /// Repeats the first slot on three days of the nth week after it, with admission from 15 minutes before. Unlike a
+    /// request, it stops when it is dropped.
+    async fn repeat_in_week(&self, week: u64) -> Result<Vec<PerformanceId>, Problem> {
+        let app = &self.show.house.app;
+        let writer = CatalogWriter::new(app.replica.clone(), ORGANIZER, false);
+        let repetition = {
+            let catalog = app.replica.catalog_cache().read();
+            let model = catalog.performance(self.first).cloned().unwrap();
+            let terms = writer.resolve_terms(&TermsRequest::for_performance(&catalog, &model).unwrap());
+            let performances = (0..3).map(|day| {
+                let starts_at_ms = model.schedule.starts_at_ms + (week * 7 + day) * 86_400_000;
+                let schedule = Schedule { starts_at_ms, on_sale_until_ms: starts_at_ms, ..model.schedule };
+                let offer = terms.to_offer(schedule, &mut FieldFaults::default()).unwrap();
+                NewPerformance::new(self.event, self.hall, offer, terms.supplement())
+            });
+            let window = AdmissionWindow { opens_minutes_before: Some(15), closes_minutes_after: None };
+            Repetition::new(&catalog, performances.collect(), window).with_model(model)
+        };
+        let now_ms = app.now_ms();
+        let roles = Roles::default().with(Role::Organizer);
+        let (_token, claims) = app.tokens.issue(ORGANIZER, SessionId::random(now_ms), roles, now_ms);
+        let context = RequestContext::new(app.clone(), Some(claims));
+        repetition.create(&context, &writer, None, &mut Vec::new()).await
     }
 
     /// Gives the first slot a capacity of 3, with 1 withheld ticket.
@@ -175,6 +214,66 @@ async fn slots_share_the_hall_only_with_their_own_event_and_get_the_window_once(
         let rules = museum.door_rules(id).await;
         assert_eq!(json!([rules["closes_minutes_after"], rules["entries"]]), json!(expected));
     }
+    museum.show.close().await;
+}
+
+#[tokio::test]
+async fn a_series_that_stops_at_any_step_has_no_slot_without_its_numbers() {
+    let museum = Museum::open().await;
+    museum.set_capacity().await;
+    let venue_rules = format!("/v1/offices/{}/rules", museum.first.office());
+    for steps in 1_u64.. {
+        let mut request = Box::pin(museum.repeat_in_week(steps));
+        let mut polls = 0;
+        let stop_early = poll_fn(|context| {
+            polls += 1;
+            match request.as_mut().poll(context) {
+                Poll::Pending if polls == steps => Poll::Ready(None),
+                Poll::Pending => Poll::Pending,
+                Poll::Ready(result) => Poll::Ready(Some(result)),
+            }
+        });
+        let finished = stop_early.await.transpose().unwrap();
+        drop(request);
+        // This write follows the abandoned ones in the log.
+        let written = send_as_organizer(&museum.show, "PUT", &venue_rules, &json!({"entries": 2})).await;
+        assert_eq!(written.status, 204);
+        museum.assert_capacity_was_repeated();
+        let ids: Vec<PerformanceId> = {
+            let catalog = museum.show.house.app.replica.catalog_cache().read();
+            catalog.performances_of(museum.event).map(|slot| slot.id).collect()
+        };
+        for id in ids.iter().filter(|id| **id != museum.first).rev().take(3) {
+            assert_eq!(museum.door_rules(&id.to_string()).await["opens_minutes_before"], 15, "step {steps}");
+        }
+
+        assert_eq!(museum.repeat_in_week(steps).await.unwrap().len(), 3);
+        assert_eq!(museum.count() as u64, 1 + 3 * steps);
+        museum.assert_capacity_was_repeated();
+        if finished.is_some() {
+            assert!(steps > 1, "no attempt was interrupted");
+            break;
+        }
+    }
+    museum.show.close().await;
+}
+
+#[tokio::test]
+async fn a_failure_after_a_write_does_not_say_that_nothing_was_processed() {
+    let museum = Museum::open().await;
+    let describe_overload = || {
+        let response = Problem::overloaded().into_response();
+        let code = response.extensions().get::<ProblemCode>().unwrap().0;
+        (code, Problem::overloaded().message().contains("not processed"))
+    };
+    let writer = CatalogWriter::new(museum.show.house.app.replica.clone(), ORGANIZER, false);
+    request_writes::track(Box::pin(async {
+        writer.write(None, Action::DeleteHall { hall: museum.hall, version: None }).await.unwrap_err();
+        assert_eq!(describe_overload(), ("overloaded", true));
+        museum.repeat_in_week(1).await.unwrap();
+        assert_eq!(describe_overload(), ("outcome-unknown", false));
+    }))
+    .await;
     museum.show.close().await;
 }
 

@@ -87,7 +87,11 @@ fn export_in_every_format(show: &SalesFixture) -> [String; 3] {
         "",
         jsonld::DetailLevel::Fully,
     );
-    [csv_table::write(&catalog, &performances), entries.to_string(), graph.to_string()]
+    [
+        csv_table::write(&show.house.app.replica, &performances).unwrap(),
+        entries.to_string(),
+        graph.to_string(),
+    ]
 }
 
 #[track_caller]
@@ -141,13 +145,54 @@ async fn a_planned_performance_stays_planned_until_a_file_starts_its_sale() {
     import(&show, "", &file("Planned")).await;
     let planned = stored(&show).remove(2).0;
     assert!(planned.schedule.is_planned());
-    let export = csv_table::write(&show.house.app.replica.catalog_cache().read(), &[planned]);
+    let export = csv_table::write(&show.house.app.replica, &[planned]).unwrap();
     assert!(export.contains(",planned,"), "{export}");
     assert_eq!(import(&show, "", &file("planned")).await[0]["action"], "none");
     for from in ["2198-01-01 18:00", "planned"] {
         import(&show, "", &file(from)).await;
         assert!(!stored(&show)[2].0.schedule.is_planned(), "{from}");
     }
+    show.close().await;
+}
+
+#[tokio::test]
+async fn the_file_carries_capacity_and_withheld_tickets_in_both_directions() {
+    let show = SalesFixture::open().await;
+    let app = &show.house.app;
+    let file = |cells: &str| format!("start,price,Capacity,Withheld\n2198-05-07 19:30,20,{cells}");
+    let fields = import_fields(&show, &file("floor=80,floor=6")).await;
+    assert_includes(&fields, &["capacity|new|80|own", "withheld|new|6|own"]);
+    let performance = stored(&show).remove(2).0;
+    let id = performance.id;
+    let numbers = || {
+        let count = app.selling.area_counts(id).unwrap()[0];
+        [count.capacity, count.withheld]
+    };
+    assert_eq!(numbers(), [80, 6]);
+
+    let seats = show.get(&format!("/v1/performances/{id}/seats"), &[]).await.json();
+    let areas = json!([{"area": seats["areas"][0]["id"], "quantity": 2}]);
+    let comps = json!({"areas": areas, "name": "Band", "email": "band@example.com", "reason": "Band"});
+    create(&show, &format!("/v1/performances/{id}/comps"), &comps).await;
+    let export = csv_table::write(&app.replica, std::slice::from_ref(&performance)).unwrap();
+    assert!(export.trim_end().ends_with(",floor=80,floor=6"), "{export}");
+    assert_eq!(import(&show, "", &export).await[0]["action"], "none");
+
+    let bearer = show.bearer(ORGANIZER, &[Role::Organizer]);
+    let query = format!("event={}&hall={}&update=true&confirm=all", show.event, performance.hall);
+    for (cells, column) in [
+        ("70,", "capacity"),
+        ("pit=70,", "capacity"),
+        ("floor=1,floor=0", "capacity"),
+        (",floor=81", "withheld"),
+        (",floor=2", "withheld"),
+    ] {
+        let response = upload(&show, &bearer, &query, &file(cells)).await;
+        assert_eq!(response.json()["errors"][0]["pointer"], column, "{cells}: {response:?}");
+    }
+    assert_eq!(numbers(), [80, 4]);
+    import(&show, "&confirm=all", &file("floor=120,floor=10")).await;
+    assert_eq!(numbers(), [120, 8]);
     show.close().await;
 }
 

@@ -268,10 +268,12 @@ impl<'k> ImportBuilder<'k> {
                 sections: Vec::new(),
                 rows: Vec::new(),
                 seats: SeatColumns::default(),
-                areas: Vec::new(),
                 drawing: None,
                 ..map
             };
+            for area in &mut map.areas {
+                area.outline = Vec::new();
+            }
             self.charge(&(&hall.name, &map));
         }
         let venue = self.resolve_venue(&hall.venue.to_string())?;

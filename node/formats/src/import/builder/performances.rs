@@ -66,6 +66,7 @@ impl ImportBuilder<'_> {
         let stored = self.find_stored(&parsed, at_ms, &mut faults);
         let stored = stored.as_deref();
         self.check_terms(&parsed, &patch, stored, at_ms, &mut faults);
+        self.check_capacity(parsed.hall, &patch, stored, &mut faults);
         let key = parsed.key.clone().unwrap_or_else(|| self.default_key(&parsed, at_ms));
         faults.check_external_key(Some(&key));
         if stored.map_or(self.keys.contains(&key), |stored| self.matched.contains(&stored.id)) {
@@ -247,6 +248,23 @@ impl ImportBuilder<'_> {
             self.add_note_once(&format!(
                 "performances in {currency} do not inherit {name} in another currency"
             ));
+        }
+    }
+
+    /// Applies the capacities as the plan will, so that their errors get a position in the file.
+    fn check_capacity(
+        &mut self,
+        hall: usize,
+        patch: &TermsPatch,
+        stored: Option<&Performance>,
+        faults: &mut FieldFaults,
+    ) {
+        let seller = OrganizationId::from_owner(self.reader.owner);
+        let hall = &self.checked.halls[hall];
+        if let Err(fault) = patch.capacity.apply(self.reader.replica, seller, hall, stored) {
+            faults.add(fault.pointer, fault.detail);
+        } else if hall.map.areas.is_empty() && !patch.capacity.is_empty() {
+            self.add_note_once("capacity and withheld are ignored in a hall without general admission");
         }
     }
 

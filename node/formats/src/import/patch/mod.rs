@@ -3,6 +3,7 @@
 //! Readers fill in no defaults. An existing performance keeps all other values, and a new one gets them from the
 //! [`Resolver`].
 
+pub mod capacity;
 mod prices;
 
 use std::collections::BTreeSet;
@@ -20,6 +21,7 @@ use marquee_state::catalog::terms::{
 use marquee_state::catalog::validation::{self, FieldFault, FieldFaults};
 use marquee_texts::{Language, Texts};
 
+use self::capacity::CapacityPatch;
 pub use self::prices::common_ticket_type;
 use crate::forms::TermsForm;
 use crate::forms::currency::inherited_currency;
@@ -31,6 +33,8 @@ use crate::forms::warnings::{WarningContext, terms_warnings};
 pub struct TermsPatch {
     /// The stated prices and rules. An unset value is kept or inherited.
     pub terms: PartialTerms,
+    /// The stated capacities and withheld tickets.
+    pub capacity: CapacityPatch,
     pub(crate) price_scope: PriceScope,
     pub(crate) price_list: Option<ListChoice>,
     pub(crate) shares_hall: Option<bool>,

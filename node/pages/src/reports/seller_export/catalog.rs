@@ -1,5 +1,6 @@
 //! The venues, halls, events and performances. A guest's export has no venue or hall of its hosts.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use marquee_formats::drawing::to_drawing;
@@ -31,7 +32,8 @@ pub(super) fn write(export: &SellerExport<'_>) -> Result<(), ExportError> {
     performances.sort_by_key(|performance| (performance.schedule.starts_at_ms, performance.id));
     let mut table = export.folder.table_from_text("performances.csv", &csv_table::format_header_row())?;
     for batch in performances.chunks(BATCH_SIZE) {
-        table.write_text(&csv_table::format_rows(&catalog, batch), batch.len())?;
+        let rows = csv_table::format_rows(export.selling.replica(), batch, &BTreeMap::new());
+        table.write_text(&rows.map_err(ExportError::Read)?, batch.len())?;
     }
     table.finish()
 }

@@ -59,7 +59,8 @@ impl Planner {
     /// rest.
     #[compile_once]
     pub async fn create(&self, key: Option<RequestKey>, proposals: &[Proposal]) -> Result<(), Problem> {
-        let performances = self.new_performances(proposals)?;
+        let mut performances = self.new_performances(proposals)?;
+        self.copy_capacities(proposals, &mut performances).await?;
         let mut created = Vec::new();
         let Err(problem) = self.writer()?.create_performances(key, &performances, &mut created).await else {
             return Ok(());

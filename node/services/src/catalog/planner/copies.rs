@@ -11,7 +11,8 @@ use marquee_state::catalog::entity::Performance;
 use super::changes::outdated;
 use super::{Planner, Proposal};
 use crate::Problem;
-use crate::catalog::capacity::{AreaEdit, change_capacity, read_areas};
+use crate::catalog::scheduling::NewPerformance;
+use crate::catalog::setup::copy_capacity;
 use crate::catalog::step_keys::derive_key;
 use crate::holds::inventory::kill_seats;
 use crate::holds::kill_queries::{SeatKills, SeatKillsQuery};
@@ -88,43 +89,29 @@ impl Planner {
         Ok(())
     }
 
-    /// Gives the created copies their originals' own capacities and withheld tickets, including those that comps took.
-    ///
-    /// # Errors
-    /// If the venue's leader does not respond. Repeating the call changes the remaining copies.
-    #[compile_once]
-    pub async fn copy_capacities(
+    /// Gives each copy among `performances` its original's capacity and withheld tickets. They must be the
+    /// [new performances](Self::new_performances) of `proposals`.
+    pub(super) async fn copy_capacities(
         &self,
-        key: Option<RequestKey>,
         proposals: &[Proposal],
+        performances: &mut [NewPerformance],
     ) -> Result<(), Problem> {
-        for batch in proposals.chunks(CONCURRENT_MAX) {
-            let mut writes = Vec::new();
-            for proposal in batch {
-                writes.push(self.copy_capacity(key, proposal));
+        let missing: Vec<&Proposal> = proposals.iter().filter(|proposal| proposal.offer.is_some()).collect();
+        for (sources, batch) in missing.chunks(CONCURRENT_MAX).zip(performances.chunks_mut(CONCURRENT_MAX)) {
+            let mut reads = Vec::new();
+            for (proposal, new) in sources.iter().zip(batch) {
+                reads.push(self.read_setup(proposal, new));
             }
-            for result in join_all(writes).await {
+            for result in join_all(reads).await {
                 result?;
             }
         }
         Ok(())
     }
 
-    async fn copy_capacity(&self, key: Option<RequestKey>, proposal: &Proposal) -> Result<(), Problem> {
-        let copy = self.existing_copy(proposal).filter(|copy| copy.schedule.is_planned());
-        let (Some(original), Some(copy)) = (&proposal.original, copy) else { return Ok(()) };
-        let map = self.context.selling().seat_map(&copy)?;
-        let mut edits = Vec::new();
-        for (area, count) in read_areas(&self.context, original).await? {
-            let Some(target) = map.map.areas.iter().find(|target| target.key == area.key) else { continue };
-            let capacity = count.is_overridden.then_some(count.capacity);
-            let withheld = count.withheld_with_comps().min(capacity.unwrap_or(target.capacity));
-            if capacity.is_some() || withheld > 0 {
-                edits.push(AreaEdit::new(Some(area.key), capacity, Some(withheld)));
-            }
-        }
-        if !edits.is_empty() {
-            change_capacity(&self.context, key, &[copy], edits).await?;
+    async fn read_setup(&self, proposal: &Proposal, new: &mut NewPerformance) -> Result<(), Problem> {
+        if let Some(original) = &proposal.original {
+            new.setup = copy_capacity(&self.context, original, new).await?;
         }
         Ok(())
     }

@@ -165,6 +165,9 @@ fn check_restrictions(writer: &CatalogWriter, plan: &Plan<'_>, as_drafts: bool) 
     if created.venues + created.halls + updated.venues + updated.halls > 0 {
         writer.require_venue_editing()?;
     }
+    if plan.sets_capacity() {
+        writer.require(Capability::SetUp)?;
+    }
     let writes_events = created.events + created.performances + updated.events + updated.performances > 0;
     writer.require(if writes_events && !as_drafts { Capability::Publish } else { Capability::Prepare })
 }

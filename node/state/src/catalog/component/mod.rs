@@ -24,7 +24,7 @@ mod venue_changes;
 use self::end_times::EndTimes;
 use super::command::{
     Action, ActionRequest, Actor, Change, Command, CreatedEntity, EVENT_BATCH_MAX, Outcome, PerformanceOffer,
-    Refusal,
+    PerformanceSetup, Refusal,
 };
 use super::entity::{
     EntityMetadata, Event, EventDetails, Hall, Performance, Schedule, SeatMapSummary, TermsOfSale, Venue,
@@ -275,6 +275,11 @@ impl Component for Catalog {
                     step.apply_with_terms(&command.action, supplement)
                 })
             }
+            Command::WithSetup { command, supplement, setup } => {
+                self.run(entry, command.by, command.action.partition(), changes, &|step| {
+                    step.apply_with_setup(&command.action, supplement, setup)
+                })
+            }
             Command::WithVisitorNotes { command, notes } => {
                 self.run(entry, command.by, command.action.partition(), changes, &|step| {
                     step.apply_to_events(&command.action, notes, &[])
@@ -308,6 +313,7 @@ impl Component for Catalog {
         match command {
             Command::Act(_)
             | Command::WithTerms { .. }
+            | Command::WithSetup { .. }
             | Command::WithVisitorNotes { .. }
             | Command::WithTicketPolicies { .. } => command
                 .request()
@@ -393,7 +399,10 @@ impl ApplyContext<'_, '_> {
             Action::UpdateEvent { event, version, facts } => self.update_event(*event, *version, facts),
             Action::DeleteEvent { event, version } => self.delete_event(*event, *version),
             Action::CreatePerformance { key, event, event_owner, hall, offer } => {
-                self.create_performance(key.as_deref(), *event, *event_owner, *hall, offer)
+                let setup = PerformanceSetup::default();
+                let id =
+                    self.create_performance(key.as_deref(), *event, *event_owner, *hall, offer, &setup)?;
+                Ok(Outcome::Created(vec![CreatedEntity::Performance(id)]))
             }
             Action::UpdatePerformance { performance, version, offer } => {
                 self.update_and_override(*performance, *version, offer)
@@ -655,7 +664,8 @@ impl ApplyContext<'_, '_> {
         event_owner: Option<AccountId>,
         hall: HallId,
         offer: &PerformanceOffer,
-    ) -> Result<Outcome, ApplyError> {
+        setup: &PerformanceSetup,
+    ) -> Result<PerformanceId, ApplyError> {
         let local_owner = self.tables.events.get::<Event>(event.0)?.map(|event| event.stamp.owner);
         let seller = local_owner
             .or(event_owner)
@@ -686,6 +696,12 @@ impl ApplyContext<'_, '_> {
         };
         let terms = performance.terms();
         self.apply_to_ledger(marquee_ledger::Command::OpenPerformance { performance: id, terms })?;
+        for command in setup.to_commands(id) {
+            if let Err(refusal) = self.sales.ask(command)? {
+                self.apply_to_ledger(marquee_ledger::Command::WithdrawPerformance { performance: id })?;
+                return Err(Refusal::Sale(refusal).into());
+            }
+        }
         if let Some(venue) = self.tables.venues.get::<Venue>(hall.venue.0)? {
             self.sales.record_seller(&venue, event, OrganizationId::from_owner(seller))?;
         }
@@ -694,7 +710,7 @@ impl ApplyContext<'_, '_> {
         self.tables.link_child(hall.id.0, id.0)?;
         self.tables.performances.put(id.0, &performance)?;
         self.changes.push(Change::Performance(Arc::new(performance)));
-        Ok(Outcome::Created(vec![CreatedEntity::Performance(id)]))
+        Ok(id)
     }
 
     fn update_performance(

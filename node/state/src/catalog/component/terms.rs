@@ -5,7 +5,7 @@ use std::sync::Arc;
 use marquee_ledger::{EventId, PerformanceId};
 
 use super::{ApplyContext, ApplyError};
-use crate::catalog::command::{Action, CreatedEntity, Outcome, PerformanceOffer, Refusal};
+use crate::catalog::command::{Action, CreatedEntity, Outcome, PerformanceOffer, PerformanceSetup, Refusal};
 use crate::catalog::terms::{RecordSupplement, TermsLayer, TicketPolicy};
 
 /// The most former causes whose notes a performance keeps.
@@ -89,6 +89,20 @@ impl ApplyContext<'_, '_> {
         let outcome = result?;
         self.put_supplement(*performance, supplement, cause)?;
         Ok(outcome)
+    }
+
+    pub(super) fn apply_with_setup(
+        &mut self,
+        action: &Action,
+        supplement: &RecordSupplement,
+        setup: &PerformanceSetup,
+    ) -> Result<Outcome, ApplyError> {
+        let Action::CreatePerformance { key, event, event_owner, hall, offer } = action else {
+            return self.apply(action);
+        };
+        let id = self.create_performance(key.as_deref(), *event, *event_owner, *hall, offer, setup)?;
+        self.put_supplement(id, supplement, None)?;
+        Ok(Outcome::Created(vec![CreatedEntity::Performance(id)]))
     }
 
     /// Applies an update from a caller that knows nothing about inheritance.

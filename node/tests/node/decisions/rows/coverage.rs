@@ -85,7 +85,7 @@ fn command_kinds() -> BTreeSet<String> {
     }
     // A box office's commands and the catalog's actions count under their own names.
     kinds.remove("command Ledger Office");
-    for carrier in ["Act", "WithTerms", "WithTicketPolicies", "WithVisitorNotes"] {
+    for carrier in ["Act", "WithSetup", "WithTerms", "WithTicketPolicies", "WithVisitorNotes"] {
         kinds.remove(&format!("command Catalog {carrier}"));
     }
     kinds

@@ -105,7 +105,6 @@ impl Calendar<'_> {
             return Ok(None);
         }
         self.planner.create(key, &proposals).await?;
-        self.planner.copy_capacities(key, &proposals).await?;
         if copies_kills {
             let reason = self.organizer.localizer.t("planner-kill-reason");
             self.planner.copy_kills(key, &proposals, &losses, &reason).await?;

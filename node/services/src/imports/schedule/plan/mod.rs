@@ -16,7 +16,7 @@ use marquee_config::SalesDefaults;
 use marquee_formats::import::check::CheckedImport;
 use marquee_formats::import::fields::ImportField;
 use marquee_ledger::{AccountId, EventId, HallId, PerformanceId, VenueId};
-use marquee_state::catalog::command::{Action, EVENT_BATCH_MAX, PerformanceOffer};
+use marquee_state::catalog::command::{Action, EVENT_BATCH_MAX, PerformanceOffer, PerformanceSetup};
 use marquee_state::catalog::entity::{Event, Hall, Performance, Schedule, Venue};
 use marquee_state::catalog::terms::RecordSupplement;
 use marquee_state::catalog::validation::FieldFault;
@@ -73,6 +73,8 @@ struct PlannedPerformance {
     offer: Result<PerformanceOffer, Vec<FieldFault>>,
     /// The inheritance to store, if the performance is new or gets another price list.
     supplement: Option<Arc<RecordSupplement>>,
+    /// The capacities and withheld tickets that the file changes.
+    setup: PerformanceSetup,
     fields: Arc<[ImportField]>,
     /// Start of the existing performance.
     stored_start_ms: Option<u64>,
@@ -228,6 +230,17 @@ impl<'c> Plan<'c> {
     pub fn fields(&self) -> impl Iterator<Item = &[ImportField]> {
         let performances = self.performances.iter().map(|planned| &*planned.fields);
         self.record_fields.iter().map(Vec::as_slice).chain(performances)
+    }
+
+    /// Returns whether the plan writes a capacity or withheld tickets.
+    pub(super) fn sets_capacity(&self) -> bool {
+        self.performances.iter().any(|planned| {
+            !planned.setup.is_empty()
+                && matches!(
+                    self.action_for_performance(planned),
+                    PlannedAction::Create | PlannedAction::Update
+                )
+        })
     }
 
     /// Fails if the plan would write a performance with invalid terms.
@@ -433,7 +446,16 @@ impl<'c> Plan<'c> {
         let Some(action) = self.performance_action(nth, halls[checked.hall], events[checked.event])? else {
             return Ok(());
         };
+        let what = WriteTarget("performance", &planned.key);
+        // The capacity changes first, because the update may start the sale.
+        if let Some(id) = planned.standing.id().filter(|_id| !planned.setup.is_empty()) {
+            writer.change_setup(id, &planned.setup).await.map_err(|error| what.import_error(error))?;
+        }
         let result = match &planned.supplement {
+            Some(supplement) if planned.standing == CatalogComparison::Missing => {
+                let supplement = RecordSupplement::clone(supplement);
+                writer.create_with_setup(None, action, supplement, planned.setup.clone()).await
+            }
             Some(supplement) => {
                 writer.write_with_terms(None, action, RecordSupplement::clone(supplement)).await
             }
@@ -442,7 +464,7 @@ impl<'c> Plan<'c> {
         match result {
             // The key is taken if a concurrent import has created the performance.
             Ok(_) | Err(WriteError::Refused(Refusal::KeyTaken { .. })) => Ok(()),
-            Err(error) => Err(WriteTarget("performance", &planned.key).import_error(error)),
+            Err(error) => Err(what.import_error(error)),
         }
     }
 }

@@ -6,6 +6,7 @@ use marquee_formats::calendar::local_time;
 use marquee_formats::import::check::CheckedPerformance;
 use marquee_formats::import::fields::{ImportField, performance_fields};
 use marquee_formats::import::patch::PatchTarget;
+use marquee_formats::import::patch::capacity::PatchedCapacity;
 use marquee_ledger::OrganizationId;
 use marquee_ledger::catalog::terms::PerformanceStatus;
 use marquee_state::catalog::entity::{Performance, Schedule};
@@ -47,8 +48,19 @@ impl CatalogLookup<'_> {
         });
         let target = PatchTarget { catalog: &catalog, selling: self.selling, stored, request };
         let patched = performance.terms.apply(&target, schedule);
+        let capacity = performance.terms.capacity.apply(
+            self.replica,
+            OrganizationId::from_owner(self.owner),
+            hall,
+            stored,
+        );
+        let (patched, capacity) = match capacity {
+            Ok(capacity) => (patched, capacity),
+            Err(fault) => (Err(vec![fault]), PatchedCapacity::default()),
+        };
         let valid = patched.as_ref().ok();
-        let fields = valid.map(|patched| performance_fields(&target, patched)).unwrap_or_default();
+        let mut fields = valid.map(|patched| performance_fields(&target, patched)).unwrap_or_default();
+        fields.extend(capacity.fields);
         let supplement = valid.and_then(|patched| Some(Arc::new(patched.resolved.as_ref()?.supplement())));
         let is_repriced = fields.iter().any(|field| field.name.starts_with("prices/"));
         let previous_prices = stored.filter(|_stored| is_repriced).map(|stored| {
@@ -70,6 +82,7 @@ impl CatalogLookup<'_> {
             schedule,
             offer: patched.map(|patched| patched.offer),
             supplement,
+            setup: capacity.setup,
             fields,
             stored_start_ms: stored.map(|stored| stored.schedule.starts_at_ms),
             stored_version: stored.map(|stored| stored.stamp.version),
