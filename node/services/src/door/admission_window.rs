@@ -60,8 +60,7 @@ impl AdmissionWindow {
         if self.is_empty() {
             return Ok(None);
         }
-        // No performance has this id, so the query returns the venue's rules.
-        let query = DoorRulesQuery::new(vec![PerformanceId::from_parts(0, venue, 0)]);
+        let query = DoorRulesQuery::new(vec![venue_rules_id(venue)]);
         let mut rules = replica.query_nearest(Partition::Venue(venue), query).await?;
         Ok(rules.pop().map(|rules| self.overlay(rules)))
     }
@@ -95,6 +94,25 @@ impl AdmissionWindow {
         }
         rules
     }
+}
+
+/// Returns the admission rules of a copy of `original`: the venue's, with the original's window. A copy with the
+/// venue's window needs no rules of its own.
+pub(crate) async fn rules_for_copy(
+    replica: &Replica,
+    original: PerformanceId,
+) -> Result<Option<AdmissionRules>, Problem> {
+    let venue = original.partition();
+    let query = DoorRulesQuery::new(vec![venue_rules_id(venue), original]);
+    let rules = replica.query_nearest(Partition::Venue(venue), query).await?;
+    let [of_venue, own] = rules.as_slice() else { return Err(Problem::unexpected(&rules)) };
+    let copied = with_window_of(of_venue, own);
+    Ok((copied != *of_venue).then_some(copied))
+}
+
+/// Returns an id that no performance has, for which a [`DoorRulesQuery`] therefore returns the venue's rules.
+fn venue_rules_id(venue: u32) -> PerformanceId {
+    PerformanceId::from_parts(0, venue, 0)
 }
 
 /// Passes a venue's `new` rules on to its unfinished performances whose rules differ from the venue's only in the

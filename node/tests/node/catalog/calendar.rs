@@ -33,6 +33,10 @@ struct Cinema {
     halls: [HallId; 2],
 }
 
+fn rules_path(performance: &Performance) -> String {
+    format!("/v1/offices/{}/rules?performance_id={}", performance.id.office(), performance.id)
+}
+
 impl Cinema {
     async fn open(settings: Settings) -> Self {
         let show = SalesFixture::open_with(HoldTerms { hold_ms: 600_000, ticket_limit: 0 }, settings).await;
@@ -95,6 +99,22 @@ impl Cinema {
 
     async fn publish(&self, reviewed: &TestResponse) -> TestResponse {
         self.submit(WEEK, &format!("act=publish&reviewed={}", field_value(reviewed, "reviewed"))).await
+    }
+
+    /// Admits from 15 minutes before the start until 20 minutes after it.
+    async fn set_window(&self, performance: &Performance) {
+        let bearer = self.show.bearer(ORGANIZER, &[Role::Organizer]);
+        let headers = [("authorization", bearer.as_str())];
+        let rules = json!({"opens_minutes_before": 15, "closes_minutes_after": 20});
+        let saved = self.show.send("PUT", &rules_path(performance), &headers, &rules).await;
+        assert_eq!(saved.status, 204, "{saved:?}");
+    }
+
+    async fn assert_window(&self, performance: &Performance) {
+        let bearer = self.show.bearer(ORGANIZER, &[Role::Organizer]);
+        let headers = [("authorization", bearer.as_str())];
+        let rules = self.show.get(&rules_path(performance), &headers).await.json();
+        assert_eq!(json!([rules["opens_minutes_before"], rules["closes_minutes_after"]]), json!([15, 20]));
     }
 
     /// Returns the performances after the fixture's two.
@@ -307,12 +327,14 @@ async fn a_change_of_hall_waits_for_holds_and_for_confirmation_of_its_losses() {
     let kill = json!({"seats": [show.seat_id(0).await], "reason": "Sound desk"});
     let path = format!("/v1/performances/{}/kills", planned.id);
     assert!(show.post(&path, &[("authorization", bearer.as_str())], &kill).await.status.is_success());
+    cinema.set_window(&planned).await;
     let warned = cinema.move_to(&planned, 1, "19:30").await;
     assert!(body_text(&warned).contains("all seats will be on sale"));
     assert_eq!(cinema.added()[0].id, planned.id);
     let confirmed = format!("19:30&confirmed_warnings={}", field_value(&warned, "confirmed_warnings"));
     expect_redirect(&cinema.move_to(&planned, 1, &confirmed).await);
     assert_eq!(cinema.added()[0].hall, cinema.halls[1]);
+    cinema.assert_window(&cinema.added()[0]).await;
     cinema.show.close().await;
 }
 
@@ -439,7 +461,7 @@ async fn a_copy_keeps_killed_seats_off_sale_or_asks_for_confirmation() {
 }
 
 #[tokio::test]
-async fn a_copy_gets_the_capacity_and_the_withheld_tickets() {
+async fn a_copy_gets_the_capacity_the_withheld_tickets_and_the_admission_window() {
     let cinema = Cinema::open(Settings::default()).await;
     let show = &cinema.show;
     expect_redirect(&cinema.add("times[]=19:30").await);
@@ -447,10 +469,12 @@ async fn a_copy_gets_the_capacity_and_the_withheld_tickets() {
     let bearer = show.bearer(ORGANIZER, &[Role::Organizer]);
     let body = json!({"capacity": 80, "withheld": 6});
     assert_eq!(show.send("PATCH", &path, &[("authorization", bearer.as_str())], &body).await.status, 200);
+    cinema.set_window(&cinema.added()[0]).await;
 
     expect_redirect(&cinema.submit(WEEK, REPEAT).await);
     let copy = show.house.app.selling.area_counts(cinema.added()[1].id).unwrap()[0];
     assert_eq!([copy.capacity, copy.withheld], [80, 6]);
+    cinema.assert_window(&cinema.added()[1]).await;
     cinema.show.close().await;
 }
 

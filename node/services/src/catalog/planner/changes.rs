@@ -1,6 +1,7 @@
 //! Creates, moves, removes and publishes performances.
 
 use std::collections::BTreeSet;
+use std::sync::Arc;
 
 use futures_util::future::join_all;
 use jiff::civil::Date;
@@ -60,7 +61,7 @@ impl Planner {
     #[compile_once]
     pub async fn create(&self, key: Option<RequestKey>, proposals: &[Proposal]) -> Result<(), Problem> {
         let mut performances = self.new_performances(proposals)?;
-        self.copy_capacities(proposals, &mut performances).await?;
+        self.copy_setups(proposals, &mut performances).await?;
         let mut created = Vec::new();
         let Err(problem) = self.writer()?.create_performances(key, &performances, &mut created).await else {
             return Ok(());
@@ -227,7 +228,7 @@ impl Planner {
     async fn change_hall(
         &self,
         key: Option<RequestKey>,
-        before: &Performance,
+        before: &Arc<Performance>,
         slot: Slot,
     ) -> Result<(), Problem> {
         if let Some(inventory) = self.inventory(before.id).await?
@@ -235,7 +236,7 @@ impl Planner {
         {
             return Err(Problem::invalid("/hall", "cannot change while tickets are held or reserved"));
         }
-        let proposal = self.propose_copy(before, slot)?;
+        let proposal = Proposal { original: Some(Arc::clone(before)), ..self.propose_copy(before, slot)? };
         let schedule = self.shifted(before.schedule, slot);
         self.check_replacement(before, &proposal)?;
         self.create(key, &[proposal]).await?;

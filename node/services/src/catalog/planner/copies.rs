@@ -1,4 +1,4 @@
-//! Killed seats, capacities and waiting rooms, which a copy does not get with the terms of its original.
+//! Killed seats, capacities, admission windows and waiting rooms, which a copy does not get with its original's terms.
 
 use std::sync::Arc;
 
@@ -14,6 +14,7 @@ use crate::Problem;
 use crate::catalog::scheduling::NewPerformance;
 use crate::catalog::setup::copy_capacity;
 use crate::catalog::step_keys::derive_key;
+use crate::door::admission_window::rules_for_copy;
 use crate::holds::inventory::kill_seats;
 use crate::holds::kill_queries::{SeatKills, SeatKillsQuery};
 
@@ -89,9 +90,9 @@ impl Planner {
         Ok(())
     }
 
-    /// Gives each copy among `performances` its original's capacity and withheld tickets. They must be the
-    /// [new performances](Self::new_performances) of `proposals`.
-    pub(super) async fn copy_capacities(
+    /// Gives each copy among `performances` its original's admission window, and in the same hall also its capacity and
+    /// withheld tickets. They must be the [new performances](Self::new_performances) of `proposals`.
+    pub(super) async fn copy_setups(
         &self,
         proposals: &[Proposal],
         performances: &mut [NewPerformance],
@@ -110,9 +111,11 @@ impl Planner {
     }
 
     async fn read_setup(&self, proposal: &Proposal, new: &mut NewPerformance) -> Result<(), Problem> {
-        if let Some(original) = &proposal.original {
+        let Some(original) = &proposal.original else { return Ok(()) };
+        if original.hall == new.hall {
             new.setup = copy_capacity(&self.context, original, new).await?;
         }
+        new.setup.admission = rules_for_copy(self.context.replica(), original.id).await?;
         Ok(())
     }
 

@@ -34,7 +34,7 @@ pub struct Proposal {
     pub(super) schedule: Schedule,
     /// `None` if the terms are invalid, or the performance already exists.
     pub(super) offer: Option<PerformanceOffer>,
-    /// The source of a copy in the same hall.
+    /// The source of a copy, or the performance that it replaces in another hall.
     pub(super) original: Option<Arc<Performance>>,
 }
 
