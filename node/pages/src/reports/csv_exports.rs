@@ -1,7 +1,6 @@
 //! Streamed exports: `/organizer/events/{id}/performances.csv`, which can be imported again, and the `orders.csv`
 //! and `orders.xlsx` of an organization, event or performance, with one row per ticket or per order.
 
-use std::collections::BTreeMap;
 use std::io;
 use std::sync::Arc;
 
@@ -17,7 +16,7 @@ use marquee_ledger::money::Tender;
 use marquee_ledger::orders::order::Ticket;
 use marquee_ledger::reports::campaigns::{CAMPAIGN_PARAMETERS, Campaign};
 use marquee_ledger::{BookingNumber, EventId, Order, PerformanceId};
-use marquee_services::catalog::capacity::fetch_inventories;
+use marquee_services::catalog::capacity::fetch_remote_area_counts;
 use marquee_services::catalog::hall::HallMap;
 use marquee_services::orders::seller_list::OrderListParams;
 use marquee_services::orders::view::OrderView;
@@ -25,7 +24,6 @@ use marquee_services::problem::Problem;
 use marquee_services::reports::scope::RevenueScope;
 use marquee_services::sales::{PerformanceDetails, SalesService};
 use marquee_state::catalog::entity::Performance;
-use marquee_state::partition::Partition;
 use serde::Deserialize;
 
 use super::order_payments::{basket_share, channel_name, method_name, tender_cell, tender_cells};
@@ -158,11 +156,7 @@ pub(crate) async fn export_performances(
     organizer.load_event(id)?;
     let app = organizer.page_context.app;
     let dates: Vec<_> = app.replica.catalog_cache().read().performances_of(id).cloned().collect();
-    let mut elsewhere: Vec<PerformanceId> = dates.iter().map(|date| date.id).collect();
-    elsewhere.retain(|id| app.replica.replica_for(Partition::Venue(id.partition())).is_none());
-    let inventories = fetch_inventories(&app.replica, &elsewhere).await?;
-    let remote: BTreeMap<_, _> =
-        inventories.into_iter().map(|(id, inventory)| (id, inventory.area_counts().to_vec())).collect();
+    let remote = fetch_remote_area_counts(&app.replica, &dates).await;
     let write = move |dates: Vec<Arc<Performance>>| {
         csv_table::format_rows(&app.replica, &dates, &remote)
             .map_err(|detail| Problem::internal(&io::Error::other(detail)))

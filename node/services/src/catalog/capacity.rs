@@ -142,6 +142,43 @@ pub async fn fetch_inventories(
     Ok(all.filter_map(|(id, inventory)| Some((id, inventory?))).collect())
 }
 
+/// Reads the area counts of those performances whose venue has no replica on this node, without checking any
+/// permission. The result omits the venues that do not respond, so that an export works during an outage.
+#[compile_once]
+pub async fn fetch_remote_area_counts(
+    replica: &Replica,
+    performances: &[Arc<Performance>],
+) -> BTreeMap<PerformanceId, Vec<AreaCount>> {
+    let mut by_venue: BTreeMap<u32, Vec<PerformanceId>> = BTreeMap::new();
+    for performance in performances {
+        let hall = replica.catalog_cache().read().hall(performance.hall).cloned();
+        let summary = hall.as_ref().and_then(|hall| hall.map_summary(performance.seat_map_version));
+        if summary.is_some_and(|summary| summary.standing > 0) {
+            by_venue.entry(performance.id.partition()).or_default().push(performance.id);
+        }
+    }
+    by_venue.retain(|venue, _ids| replica.replica_for(Partition::Venue(*venue)).is_none());
+    let mut reads = Vec::new();
+    for ids in by_venue.values() {
+        reads.push(fetch_inventories(replica, ids));
+    }
+    let results = join_all(reads).await;
+    let mut counts = BTreeMap::new();
+    for (venue, result) in by_venue.keys().zip(results) {
+        match result {
+            Ok(inventories) => {
+                for (id, inventory) in inventories {
+                    counts.insert(id, inventory.area_counts().to_vec());
+                }
+            }
+            Err(error) => {
+                tracing::warn!(venue, %error, "failed to read a venue's capacities; exporting without them")
+            }
+        }
+    }
+    counts
+}
+
 impl CapacityPlan {
     /// Checks a change of all `performances` against their sales, and writes nothing. It skips those that have none of
     /// the edited areas.
