@@ -224,7 +224,7 @@ macro_rules! components {
 
             /// Returns whether the command was carried out, now or in an earlier attempt with the same key.
             #[must_use]
-            pub const fn is_accepted(&self) -> bool {
+            pub fn is_accepted(&self) -> bool {
                 match self {
                     Self::Ledger(answer) => answer.result.is_ok(),
                     $(Self::$component(decision) => decision.is_ok(),)*

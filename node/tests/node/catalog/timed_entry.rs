@@ -3,27 +3,27 @@
 use std::future::poll_fn;
 use std::task::Poll;
 
-use axum::response::IntoResponse;
 use marquee_cluster::load::WorkClass;
-use marquee_cluster::replica::request_writes;
+use marquee_ledger::catalog::capacity::AreaChange;
 use marquee_ledger::{EventId, HallId, PerformanceId};
 use marquee_services::catalog::CatalogWriter;
 use marquee_services::catalog::repetition::Repetition;
 use marquee_services::catalog::scheduling::NewPerformance;
 use marquee_services::door::admission_window::AdmissionWindow;
-use marquee_services::problem::ProblemCode;
 use marquee_services::{Problem, RequestContext};
 use marquee_state::accounts::{Role, Roles, SessionId};
-use marquee_state::catalog::Action;
+use marquee_state::catalog::command::PerformanceSetup;
 use marquee_state::catalog::entity::Schedule;
 use marquee_state::catalog::seat_map::SeatColumns;
 use marquee_state::catalog::terms::TermsRequest;
 use marquee_state::catalog::validation::FieldFaults;
+use marquee_state::catalog::{Action, ActionRequest, Actor, Command};
 use serde_json::{Value, json};
 
 use crate::back_office::{element_text, expect_redirect, invalid_fields, organizer_browser, override_fields};
 use crate::fixtures::sales_fixture::{
-    ORGANIZER, SalesFixture, create_in_catalog, default_seat_map, event_facts, venue_facts,
+    HoldTerms, ORGANIZER, SalesFixture, create_in_catalog, default_offer, default_seat_map, event_facts,
+    venue_facts,
 };
 use crate::fixtures::test_node::TestResponse;
 use crate::web::pages::{Browser, body_text, field_value};
@@ -259,21 +259,25 @@ async fn a_series_that_stops_at_any_step_has_no_slot_without_its_numbers() {
 }
 
 #[tokio::test]
-async fn a_failure_after_a_write_does_not_say_that_nothing_was_processed() {
+async fn a_rejected_setup_creates_no_performance_and_leaves_the_hall_free() {
     let museum = Museum::open().await;
-    let describe_overload = || {
-        let response = Problem::overloaded().into_response();
-        let code = response.extensions().get::<ProblemCode>().unwrap().0;
-        (code, Problem::overloaded().message().contains("not processed"))
+    let app = &museum.show.house.app;
+    let offer = default_offer(&HoldTerms { hold_ms: 600_000, ticket_limit: 0 }, app.now_ms());
+    let key = Some("opening".to_owned());
+    let action =
+        Action::CreatePerformance { key, event: museum.event, event_owner: None, hall: museum.hall, offer };
+    let request = ActionRequest { by: Actor { account: ORGANIZER, operator: false }, action };
+    let withholding = |withheld: u32| Command::WithSetup {
+        command: Box::new(request.clone()),
+        supplement: Box::default(),
+        setup: Box::new(PerformanceSetup::for_areas(1, vec![AreaChange::new(0, Some(3), Some(withheld))])),
     };
-    let writer = CatalogWriter::new(museum.show.house.app.replica.clone(), ORGANIZER, false);
-    request_writes::track(Box::pin(async {
-        writer.write(None, Action::DeleteHall { hall: museum.hall, version: None }).await.unwrap_err();
-        assert_eq!(describe_overload(), ("overloaded", true));
-        museum.repeat_in_week(1).await.unwrap();
-        assert_eq!(describe_overload(), ("outcome-unknown", false));
-    }))
-    .await;
+    let refusal = app.replica.submit(None, withholding(4)).await.unwrap().unwrap_err();
+    assert!(format!("{refusal:?}").contains("TooManyWithheld"), "{refusal:?}");
+    assert_eq!(museum.count(), 1);
+    // A remnant of the first attempt would occupy the hall or the key.
+    app.replica.submit(None, withholding(3)).await.unwrap().unwrap();
+    assert_eq!(museum.count(), 2);
     museum.show.close().await;
 }
 

@@ -8,7 +8,7 @@ use axum::Router;
 use axum::body::Body;
 use axum::http::Request;
 use axum::response::sse::{Event, Sse};
-use axum::routing::get;
+use axum::routing::{get, post};
 use futures_util::{StreamExt, stream};
 use http_body_util::{BodyExt, Full};
 use hyper_util::rt::{TokioExecutor, TokioIo};
@@ -16,6 +16,8 @@ use marquee_cluster::load::WorkClass;
 use marquee_config::{Limits, RateLimit, Settings};
 use marquee_http::listener::tls;
 use marquee_http::{App, monitor};
+use marquee_services::Problem;
+use marquee_state::catalog::{Action, ActionRequest, Actor};
 use rustls::pki_types::ServerName;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
@@ -23,6 +25,7 @@ use tokio::sync::Notify;
 use tokio_rustls::TlsConnector;
 use tower::ServiceExt;
 
+use crate::fixtures::sales_fixture::{ORGANIZER, venue_facts};
 use crate::fixtures::test_node::{TestNode, build_request, wait_until_ready};
 
 fn settings_with_limits(limits: Limits) -> Settings {
@@ -202,6 +205,28 @@ async fn a_panic_and_a_hang_become_problems() {
     assert!(!broken.to_string().contains("purpose"), "the panic message must not reach the client");
     house.get("/hangs").await.assert_problem(503, "timed-out");
     assert_eq!(house.get("/health").await.status, 204);
+    house.close().await;
+}
+
+#[tokio::test]
+async fn a_failure_after_a_write_does_not_say_that_nothing_was_processed() {
+    let house = TestNode::start_with(Settings::default(), None, |app, router| {
+        let replica = app.replica.clone();
+        let write_and_fail = move || async move {
+            let action =
+                Action::CreateVenue { number: None, key: Some("fox".to_owned()), facts: venue_facts("Fox") };
+            let request = ActionRequest { by: Actor { account: ORGANIZER, operator: false }, action };
+            _ = replica.submit_catalog(None, request).await.unwrap();
+            Problem::overloaded()
+        };
+        router.route("/writes", post(write_and_fail))
+    })
+    .await;
+    // The second command is rejected, because the venue's key is taken.
+    for (code, says_not_processed) in [("outcome-unknown", false), ("overloaded", true)] {
+        let problem = house.post("/writes", "{}").await.assert_problem(503, code);
+        assert_eq!(problem.to_string().contains("not processed"), says_not_processed, "{problem}");
+    }
     house.close().await;
 }
 
