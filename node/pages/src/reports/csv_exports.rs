@@ -1,6 +1,7 @@
 //! Streamed exports: `/organizer/events/{id}/performances.csv`, which can be imported again, and the `orders.csv`
 //! and `orders.xlsx` of an organization, event or performance, with one row per ticket or per order.
 
+use std::io;
 use std::sync::Arc;
 
 use axum::http::Uri;
@@ -15,6 +16,7 @@ use marquee_ledger::money::Tender;
 use marquee_ledger::orders::order::Ticket;
 use marquee_ledger::reports::campaigns::{CAMPAIGN_PARAMETERS, Campaign};
 use marquee_ledger::{BookingNumber, EventId, Order, PerformanceId};
+use marquee_services::catalog::capacity::fetch_remote_area_counts;
 use marquee_services::catalog::hall::HallMap;
 use marquee_services::orders::seller_list::OrderListParams;
 use marquee_services::orders::view::OrderView;
@@ -154,8 +156,10 @@ pub(crate) async fn export_performances(
     organizer.load_event(id)?;
     let app = organizer.page_context.app;
     let dates: Vec<_> = app.replica.catalog_cache().read().performances_of(id).cloned().collect();
+    let remote = fetch_remote_area_counts(&app.replica, &dates).await;
     let write = move |dates: Vec<Arc<Performance>>| {
-        Ok(csv_table::format_rows(&app.replica.catalog_cache().read(), &dates))
+        csv_table::format_rows(&app.replica, &dates, &remote)
+            .map_err(|detail| Problem::internal(&io::Error::other(detail)))
     };
     let ends = HeaderFooter {
         head: with_byte_order_mark(&csv_table::format_header_row()),
