@@ -338,6 +338,7 @@ fn print_report(outcome: &ImportOutcome, changes: Vec<ChangeOutput<'_>>, wanted:
     let unconfirmed: Vec<&PerformanceChange> =
         performances().filter(|change| change.needs_confirmation).collect();
     let mut notes: Vec<String> = outcome.notes.iter().map(Diagnostic::to_string).collect();
+    notes.extend_from_slice(&outcome.duration_overlaps);
     notes.extend(unconfirmed.iter().map(|change| {
         format!(
             "{} has sales and stays on sale at {}: confirm its move to {} with --update --move-sold",

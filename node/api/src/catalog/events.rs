@@ -94,6 +94,10 @@ pub(crate) struct EventBody {
     #[serde(skip_serializing_if = "Vec::is_empty")]
     #[serde(rename = "pictures")]
     images: Vec<ImageBody>,
+    /// Only in the response to an update: the performances that kept their end, because the event's duration would make
+    /// them overlap another. Omitted if there are none.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    overlapping_performance_ids: Vec<String>,
 }
 
 /// The next performance of an event.
@@ -184,6 +188,7 @@ impl EventBody {
             next_performance: next.and_then(|next| NextPerformance::new(app, index, next, now_ms)),
             rating: Some(RatingBody::for_event(index, event.id)).filter(|rating| rating.count > 0),
             images: ImageBody::from_images(&event.showcase.images),
+            overlapping_performance_ids: Vec::new(),
         }
     }
 
@@ -559,6 +564,8 @@ async fn create_event_batch(
 }
 
 /// Update an event
+///
+/// A new duration also changes the end of the event's unfinished performances, except those that would then overlap.
 #[utoipa::path(
     operation_id = "update_event",
     put, path = routes::EVENT_PUT.path, tag = "organizing", request_body = EventForm,
@@ -582,9 +589,12 @@ async fn update_event(
         check_key_unchanged(form.key.as_deref(), known.fields.key.as_deref(), faults);
         form.validate(kind, faults)
     })?;
+    let overlaps = writer.duration_overlaps(id, &facts);
     let action = Action::UpdateEvent { event: id, version: if_match.version(), facts };
     writer.write_events(key.key(), action, Vec::from_iter(visitor_note), Vec::from_iter(policy)).await?;
-    let body = EventBody::load(&app, id, None)?;
+    let mut body = EventBody::load(&app, id, None)?;
+    body.overlapping_performance_ids =
+        overlaps.iter().map(|overlap| overlap.performance.id.to_string()).collect();
     Ok(updated_response(body.version, body))
 }
 

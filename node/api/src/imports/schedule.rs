@@ -211,15 +211,16 @@ async fn import_file(
         marquee_cluster::audit_notes::note_change(None, format!("complete={}", applied.is_ok()));
         applied?;
     }
+    let mut warnings = outcome.duration_overlaps.clone();
     let mut result = ImportResult::new(outcome, &plan, &checked, &options, preview);
     if options.dry_run {
-        let warnings = writer.package_warnings(context.texts(), plan.performance_updates()).await;
-        result.notes.extend(warnings.into_iter().map(|detail| ImportRemark {
-            line: None,
-            pointer: String::new(),
-            detail,
-        }));
+        warnings.extend(writer.package_warnings(context.texts(), plan.performance_updates()).await);
     }
+    result.notes.extend(warnings.into_iter().map(|detail| ImportRemark {
+        line: None,
+        pointer: String::new(),
+        detail,
+    }));
     Ok(axum::Json(result))
 }
 

@@ -6,6 +6,7 @@
 pub mod capacity;
 mod deletion;
 pub mod duplication;
+pub mod durations;
 mod event_supplements;
 pub mod hall;
 pub mod images;
@@ -23,6 +24,7 @@ pub mod standing;
 pub(crate) mod step_keys;
 pub mod strict_times;
 mod table_detection;
+mod time_zones;
 pub mod venue_updates;
 
 use futures_util::FutureExt as _;
@@ -186,6 +188,11 @@ impl CatalogWriter {
         let new_venue = self.new_venue_of_event(&action);
         let updated_venue = if let Action::UpdateVenue { venue, .. } = &action { Some(*venue) } else { None };
         let deleted_venue = if let Action::DeleteVenue { venue, .. } = &action { Some(*venue) } else { None };
+        let updated_event = if let Action::UpdateEvent { event, facts, .. } = &action {
+            Some((*event, facts.duration_min))
+        } else {
+            None
+        };
         let context = self.replica.context();
         let command = ActionRequest { by, action };
         let partition = command.action.partition().map_or(Partition::Here, Partition::Venue);
@@ -213,6 +220,9 @@ impl CatalogWriter {
         }
         if let Some(venue) = deleted_venue.filter(|_venue| answer.is_ok()) {
             self.delete_venue_terms(venue).await;
+        }
+        if let (Some((event, duration_min)), Ok(Outcome::Updated { version })) = (updated_event, &answer) {
+            self.apply_saved_duration(event, *version, duration_min).boxed().await?;
         }
         match answer {
             Err(Refusal::Sale(marquee_ledger::Refusal::HallTaken { by })) => {
@@ -367,7 +377,7 @@ impl CatalogWriter {
     }
 
     /// Sets how long a performance occupies its hall, based on its event's duration, and which buyers a
-    /// rescheduling affects. Leaves this unset until the venue's group has the required feature level.
+    /// rescheduling affects. A performance that stays at its start keeps its end if a longer one would overlap.
     fn set_hall_occupancy(
         &self,
         event: Option<EventId>,
@@ -377,14 +387,21 @@ impl CatalogWriter {
         let index = self.replica.catalog_cache().read();
         let event = event.and_then(|event| index.event_or_draft(event));
         let length_ms = event.map_or(DEFAULT_DURATION_MS, |event| event.facts.length_ms());
-        schedule.occupancy = Some(HallOccupancy {
+        let mut occupancy = HallOccupancy {
             until_ms: schedule.starts_at_ms.saturating_add(length_ms),
             is_shared: schedule.shares_hall(),
             ends_sale: event.is_some_and(|event| event.facts.duration_min.is_some()),
             moved: before.filter(|before| index.is_published(before)).and_then(|before| {
                 reschedule_refund_terms(before, schedule.starts_at_ms, self.replica.now_ms())
             }),
-        });
+        };
+        if let Some(before) = before.filter(|before| before.schedule.starts_at_ms == schedule.starts_at_ms)
+            && durations::find_obstacle(&index, before, occupancy).is_some()
+        {
+            occupancy.until_ms = before.schedule.occupied_until_ms();
+            occupancy.ends_sale = before.schedule.known_end_ms().is_some();
+        }
+        schedule.occupancy = Some(occupancy);
     }
 
     /// Adds the data that the action's group cannot look up itself: a new venue's number, and the owner and

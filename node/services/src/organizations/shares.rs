@@ -5,7 +5,6 @@ use marquee_compile_once::compile_once;
 use marquee_formats::forms::share_terms::{OVERLAP_FAULT, check_start};
 use marquee_ledger::box_office::member::ClerkPermission;
 use marquee_ledger::box_office::till::{Operation, Tender};
-use marquee_ledger::catalog::terms::PerformanceStatus;
 use marquee_ledger::{OfficeId, Order, OrderId, OrganizationId, PerformanceId, VenueId};
 use marquee_state::catalog::cache::CatalogIndex;
 use marquee_state::catalog::command::{Action, PerformanceOffer};
@@ -16,6 +15,7 @@ use marquee_state::organizations::{
 
 use super::use_cases::load;
 use crate::box_office::read_ledger;
+use crate::catalog::durations::starting_in_added_time;
 use crate::{Problem, RequestContext};
 
 /// Lists the shares in which an organization is the host or the guest. A guest also sees ended shares at whose venues
@@ -154,14 +154,7 @@ pub(crate) fn check_schedule(
     check_start(terms, before.map(AsRef::as_ref), schedule.starts_at_ms, schedule.shares_hall(), faults);
     let Some(before) = before.filter(|_before| !terms.allows_overlap) else { return };
     if before.schedule.starts_at_ms == schedule.starts_at_ms {
-        // The ledger checks only a new start, but a longer event also takes more of the hall's time.
-        let added = before.schedule.occupied_until_ms()..schedule.occupied_until_ms();
-        let overlaps = catalog.venue_schedule(venue, schedule.starts_at_ms..added.end).any(|other| {
-            other.hall == before.hall
-                && other.status == PerformanceStatus::Scheduled
-                && added.contains(&other.schedule.starts_at_ms)
-        });
-        if overlaps {
+        if starting_in_added_time(catalog, before, schedule.occupied_until_ms()).next().is_some() {
             faults.add("/starts_at", OVERLAP_FAULT);
         }
     } else if let Some(occupancy) = &mut schedule.occupancy {

@@ -5,6 +5,7 @@ mod browsing;
 mod bulk_edit;
 mod calendar;
 mod capacity;
+mod corrected_times;
 pub(crate) mod editing;
 mod feed_cache;
 pub(crate) mod images;

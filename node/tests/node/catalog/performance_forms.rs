@@ -1,8 +1,7 @@
 //! Creating single performances and series.
 
 use marquee_config::CatalogQuotas;
-use marquee_services::catalog::CatalogWriter;
-use marquee_state::catalog::Action;
+use marquee_state::catalog::{Action, ActionRequest, Actor};
 use serde_json::json;
 
 use crate::back_office::{element_text, expect_redirect, invalid_fields, organizer_browser, override_fields};
@@ -331,7 +330,9 @@ async fn series_is_checked_again_when_it_is_confirmed() {
         let mut facts = replica.catalog_cache().read().event(show.event).unwrap().facts.clone();
         facts.duration_min = Some(duration_min);
         let action = Action::UpdateEvent { event: show.event, version: None, facts };
-        CatalogWriter::new(replica.clone(), ORGANIZER, false).write(None, action).await.unwrap();
+        // This changes only the event, so the festival keeps its length.
+        let by = Actor { account: ORGANIZER, operator: false };
+        replica.submit_catalog(None, ActionRequest { by, action }).await.unwrap().unwrap();
     };
     set_duration(60 * 60).await;
     let festival = [("times", "19:00"), ("from", "2099-02-27"), ("until", "2099-02-27")];

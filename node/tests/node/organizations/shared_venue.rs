@@ -226,15 +226,18 @@ async fn only_the_host_allows_an_overlap() {
         put(format!("/v1/performances/{}", expect_str(&second["id"])), version, form).await
     };
     move_to("2099-06-10T19:45", "\"1\"", true).await.assert_problem(409, "hall-taken");
-    assert_eq!(move_to("2099-06-10T14:00", "\"1\"", true).await.status, 200);
+    let moved = move_to("2099-06-10T14:00", "\"1\"", true).await;
+    assert_eq!(moved.status, 200);
     let longer = json!({"title": "Hamlet", "kind": "theatre", "duration_min": 400});
     assert_eq!(
         put(format!("/v1/events/{}", expect_str(&form["event_id"])), "\"1\"", longer).await.status,
         200
     );
-    move_to("2099-06-10T14:00", "\"2\"", false).await.assert_problem(422, "invalid");
+    let saved = move_to("2099-06-10T14:00", "\"2\"", false).await;
+    assert_eq!(saved.status, 200, "{saved:?}");
+    assert_eq!(saved.json()["ends_at"], moved.json()["ends_at"], "the guest gets no more of the hall's time");
     host.send_ok("DELETE", &path, Value::Null).await;
-    move_to("2099-06-20T14:00", "\"2\"", false).await.assert_problem(422, "invalid");
+    move_to("2099-06-20T14:00", "\"3\"", false).await.assert_problem(422, "invalid");
     show.close().await;
 }
 

@@ -1,6 +1,7 @@
 //! Attendance in the sales report, and the scans of a postponed performance.
 
 use jiff::{SignedDuration, Timestamp};
+use marquee_state::catalog::program_day;
 use serde_json::{Value, json};
 
 use crate::back_office::{element_text, expect_redirect, organizer_browser};
@@ -63,6 +64,11 @@ async fn scans_of_an_earlier_date_are_undone_only_on_request() {
     let at = format!("{here}/reschedule");
     let review = browser.get(&format!("{at}?review=yes&starts_at=2099-06-01T20:00")).await;
     assert!(body_text(&review).contains("1 ticket was scanned"), "{}", body_text(&review));
+    assert!(body_text(&review).contains("data-testid=\"undo-scans\" checked"), "it moves to another day");
+    let details = show.house.app.selling.performance_details(show.performance).unwrap();
+    let day = program_day::at(&details.zone, details.performance.schedule.starts_at_ms);
+    let delay = browser.get(&format!("{at}?review=yes&starts_at={day}T12:00&doors_at={day}T11:00")).await;
+    assert!(body_text(&delay).contains("data-testid=\"undo-scans\">"), "{}", body_text(&delay));
     let before_ms = field_value(&review, "undo_scans");
     let confirm =
         |version| [("starts_at", "2099-06-01T20:00"), ("version", version), ("undo_scans", &*before_ms)];

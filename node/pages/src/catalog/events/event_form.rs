@@ -140,11 +140,9 @@ pub(crate) async fn update_event(
     let event = organizer.load_event(id)?;
     let mut form_state = FormState::from_submission(&posted);
     let version = form_state.version();
-    let action = parse_event_form(&organizer.localizer, &mut form_state).map(|facts| Action::UpdateEvent {
-        event: id,
-        version,
-        facts,
-    });
+    let action = parse_event_form(&organizer.localizer, &mut form_state)
+        .filter(|facts| form_state.confirm_warnings(describe_overlaps(&organizer, &event, facts)))
+        .map(|facts| Action::UpdateEvent { event: id, version, facts });
     let notes = vec![parse_note(&mut form_state)];
     let policies = vec![parse_policy(&mut form_state)];
     if let Some(action) = action.filter(|_action| form_state.errors.is_empty()) {
@@ -155,6 +153,21 @@ pub(crate) async fn update_event(
     }
     form_state.refresh_after_conflict(event_to_fields(&organizer, &event));
     organizer.show_rejected_form(&form_state, &build_edit_page(&organizer, &event, &form_state))
+}
+
+/// Describes each performance that a new duration would not reach.
+fn describe_overlaps(organizer: &OrganizerContext, event: &Event, facts: &EventDetails) -> Vec<String> {
+    if facts.duration_min == event.facts.duration_min {
+        return Vec::new();
+    }
+    let localizer = &organizer.localizer;
+    let mut messages = Vec::new();
+    for overlap in organizer.writer.duration_overlaps(event.id, facts) {
+        let zone = organizer.app.replica.catalog_cache().read().time_zone(overlap.performance.venue);
+        let when = localizer.format_time(overlap.performance.schedule.starts_at_ms, &zone);
+        messages.push(localizer.with2("org-duration-overlap", "when", &when.text, "hall", &overlap.location));
+    }
+    messages
 }
 
 /// Copies an event as a draft, and opens the copy's form.

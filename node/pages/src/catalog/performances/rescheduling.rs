@@ -14,6 +14,7 @@ use marquee_services::problem::Problem;
 use marquee_services::sales::PerformanceDetails;
 use marquee_state::catalog::command::Action;
 use marquee_state::catalog::entity::{Performance, Schedule};
+use marquee_state::catalog::program_day;
 use marquee_state::catalog::terms::TermsRequest;
 use marquee_state::catalog::validation::FieldFaults;
 use marquee_texts::FormattedTime;
@@ -53,6 +54,8 @@ struct ReschedulePreview {
     hall_is_taken: bool,
     new_terms: Option<String>,
     scans: Option<EarlierScans>,
+    /// Whether the program day changes. The guests have then gone home, so their scans are undone by default.
+    is_other_day: bool,
     /// Replaces `at_most` if the scans are undone.
     at_most_without_scans: String,
     /// Hidden fields of the confirmation form.
@@ -203,6 +206,8 @@ async fn build_preview(
         at_most: localizer.format_money(affected.at_most, performance.sale.currency),
         hall_is_taken,
         scans,
+        is_other_day: program_day::at(&details.zone, from_ms)
+            != program_day::at(&details.zone, performance.schedule.starts_at_ms),
         at_most_without_scans: localizer.format_money(without_scans.at_most, performance.sale.currency),
         new_terms: describe_new_terms(organizer, performance, from_ms),
         schedule: vec![

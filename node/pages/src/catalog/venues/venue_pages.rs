@@ -35,6 +35,8 @@ use crate::site::page_context::{EmptyForm, NavItem, PageLayout, PostedForm, redi
 
 /// Venues per page.
 const PAGE_SIZE: usize = 50;
+/// The checkbox with which a new time zone changes the local times of performances.
+const CONVERT_TIMES_FIELD: &str = "convert_times";
 
 #[derive(Template)]
 #[template(path = "catalog/staff/venues.html")]
@@ -197,15 +199,20 @@ pub(crate) async fn update_venue(
     let venue = organizer.load_venue(id)?;
     let mut form_state = FormState::from_submission(&posted);
     let version = form_state.version();
-    let action = parse_venue_form(&organizer.localizer, &mut form_state, venue.facts.tax())
-        .map(|facts| Action::UpdateVenue { venue: id, version, facts });
-    match organizer.submit_action(&posted, &mut form_state, action, field_for_pointer).await? {
-        Some(_written) => Ok(redirect_to(&format!("/organizer/venues/{id}"))),
-        None => {
-            form_state.refresh_after_conflict(venue_to_fields(&organizer.localizer, &venue));
-            organizer.show_rejected_form(&form_state, &build_edit_page(&organizer, &venue, &form_state))
+    let facts = parse_venue_form(&organizer.localizer, &mut form_state, venue.facts.tax());
+    if let Some(facts) = facts.filter(|_facts| form_state.errors.is_empty()) {
+        let key = posted.idempotency_key();
+        let result = if form_state.fields.contains(CONVERT_TIMES_FIELD) {
+            organizer.writer.write(key, Action::UpdateVenue { venue: id, version, facts }).await
+        } else {
+            organizer.writer.update_venue_keeping_local_times(key, &venue, version, facts).await
+        };
+        if form_state.record_result(result, field_for_pointer)?.is_some() {
+            return Ok(redirect_to(&format!("/organizer/venues/{id}")));
         }
     }
+    form_state.refresh_after_conflict(venue_to_fields(&organizer.localizer, &venue));
+    organizer.show_rejected_form(&form_state, &build_edit_page(&organizer, &venue, &form_state))
 }
 
 /// Deletes a venue and its halls.
@@ -256,8 +263,15 @@ fn build_edit_page(organizer: &OrganizerContext, venue: &Venue, form_state: &For
         has_seats,
         halls: halls.collect(),
     };
-    let form =
-        FormView::new(localizer, here, visible_groups(localizer, false, &form_state.fields), form_state);
+    let mut groups = visible_groups(localizer, false, &form_state.fields);
+    let has_zone = |group: &&mut FieldGroup| group.fields.iter().any(|field| field.name == "time_zone");
+    if catalog.has_performances(venue.id)
+        && let Some(group) = groups.iter_mut().find(has_zone)
+    {
+        let convert = Field::checkbox(CONVERT_TIMES_FIELD, localizer.t("org-convert-times"));
+        group.fields.push(convert.with_hint(localizer.t("org-convert-times-hint")).full_width());
+    }
+    let form = FormView::new(localizer, here, groups, form_state);
     VenuePage {
         frame: organizer.layout(NavItem::Organize),
         trail: vec![

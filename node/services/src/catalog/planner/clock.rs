@@ -66,6 +66,11 @@ impl Clock {
         self.resolve_ms(self.local(at_ms).saturating_add(SignedDuration::from_hours(24 * days)))
     }
 
+    /// Returns the instant at which `other` shows the local time that this clock shows at `at_ms`.
+    pub(crate) fn same_local_time_ms(&self, at_ms: u64, other: &Self) -> u64 {
+        other.resolve_ms(self.local(at_ms))
+    }
+
     fn resolve_ms(&self, local: DateTime) -> u64 {
         u64::try_from(self.zone.to_timestamp(local).unwrap_or(Timestamp::MAX).as_millisecond()).unwrap_or(0)
     }

@@ -71,6 +71,8 @@ pub struct ImportOutcome {
     pub missing: Vec<MissingPerformance>,
     /// Guesses and skipped input.
     pub notes: Vec<Diagnostic>,
+    /// A sentence for each stored performance that keeps its end, because an imported duration would make it overlap.
+    pub duration_overlaps: Vec<String>,
     /// Added and skipped images.
     pub images: ImageImportReport,
 }
@@ -132,6 +134,7 @@ impl<'n> Importer<'n> {
             changes: plan.changes(),
             missing: plan.missing_performances(context),
             notes: checked.notes().to_vec(),
+            duration_overlaps: plan.describe_duration_overlaps(self.writer),
             images: if self.images.is_some() { ImageImportReport::default() } else { skip_images(checked) },
         };
         Ok((plan, outcome))

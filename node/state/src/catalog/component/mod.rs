@@ -35,7 +35,7 @@ use super::presentation::EventPresentation;
 use super::publication::{DraftState, PreviewKey};
 use super::seat_map::{SeatMap, to_ledger_layout};
 use super::tables::{EntityKind, Snapshot, TableNames, Tables};
-use super::venue_update::VENUE_UPDATE_BATCH_SIZE;
+use super::venue_update::{TimeShift, VENUE_UPDATE_BATCH_SIZE};
 use crate::apply_error::{self, PartRefusal, split_refusal};
 use crate::component::{Component, EntryContext};
 use crate::levels;
@@ -379,7 +379,7 @@ impl ApplyContext<'_, '_> {
     fn apply(&mut self, action: &Action) -> Result<Outcome, ApplyError> {
         match action {
             Action::CreateVenue { number, key, facts } => self.create_venue(*number, key.as_deref(), facts),
-            Action::UpdateVenue { venue, version, facts } => self.update_venue(*venue, *version, facts),
+            Action::UpdateVenue { venue, version, facts } => self.update_venue(*venue, *version, facts, None),
             Action::DeleteVenue { venue, version } => self.delete_venue(*venue, *version),
             Action::EditImages { of, edit } => self.edit_images(*of, edit),
             Action::CreateHall { venue, key, name, seat_map } => {
@@ -444,12 +444,13 @@ impl ApplyContext<'_, '_> {
         id: VenueId,
         version: Option<u64>,
         facts: &VenueDetails,
+        time_shift: Option<&TimeShift>,
     ) -> Result<Outcome, ApplyError> {
         let mut venue = self.venue(id)?;
         self.check_owner_and_version(&venue.stamp, version)?;
         tax::check_venue_tax(facts)?;
         let outcome = self.bump_version(&mut venue.stamp);
-        self.change_venue_details(&mut venue, facts)?;
+        self.change_venue_details(&mut venue, facts, time_shift)?;
         self.tables.venues.put(id.0, &venue)?;
         self.changes.push(Change::Venue(Arc::new(venue)));
         Ok(outcome)

@@ -67,6 +67,10 @@ impl ApplyContext<'_, '_> {
         action: &Action,
         supplement: &RecordSupplement,
     ) -> Result<Outcome, ApplyError> {
+        if let Action::UpdateVenue { venue, version, facts } = action {
+            let time_shift = supplement.venue_update.as_ref().and_then(|update| update.time_shift.as_ref());
+            return self.update_venue(*venue, *version, facts, time_shift);
+        }
         let Action::UpdatePerformance { performance, version, offer } = action else {
             let outcome = self.apply(action)?;
             if let Outcome::Created(created) = &outcome

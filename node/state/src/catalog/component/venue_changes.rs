@@ -5,9 +5,10 @@ use marquee_ledger::{PerformanceId, VenueId};
 
 use super::{ApplyContext, ApplyError};
 use crate::catalog::VenueUpdate;
-use crate::catalog::command::Outcome;
-use crate::catalog::entity::{Venue, VenueDetails};
+use crate::catalog::command::{Outcome, Refusal};
+use crate::catalog::entity::{Performance, Venue, VenueDetails};
 use crate::catalog::terms::RecordSupplement;
+use crate::catalog::venue_update::TimeShift;
 
 impl ApplyContext<'_, '_> {
     /// Replaces the details, and updates the first batch of performances. `venue` must have its new version. The
@@ -16,8 +17,18 @@ impl ApplyContext<'_, '_> {
         &mut self,
         venue: &mut Venue,
         after: &VenueDetails,
+        time_shift: Option<&TimeShift>,
     ) -> Result<(), ApplyError> {
         let mut update = self.unfinished_update(venue.id)?;
+        if let Some(shift) = time_shift {
+            // The offsets assume that all performances are in the stored time zone.
+            if update.time_shift.is_some() {
+                return Err(Refusal::Stale { version: venue.stamp.version.saturating_sub(1) }.into());
+            }
+            let offsets = shift.offsets.clone();
+            update.time_shift =
+                Some(TimeShift { offsets, changed_ms: self.now_ms, from: Some(PerformanceId(0)) });
+        }
         if self.announces_venue_changes
             && let Some(mut change) = detect_change(&venue.facts, after, venue.stamp.version)
         {
@@ -51,7 +62,16 @@ impl ApplyContext<'_, '_> {
 
     /// Stores the remaining work, and returns whether there is any.
     fn update_next_batch(&mut self, venue: &Venue, mut update: VenueUpdate) -> Result<bool, ApplyError> {
-        if let Some(change) = update.notice {
+        if let Some(mut shift) = update.time_shift.take() {
+            for performance in self.current_performances(venue.id, &mut shift.from)? {
+                self.shift_performance(performance, &shift)?;
+            }
+            update.time_shift = shift.from.is_some().then_some(shift);
+        }
+        // The notices contain tickets, which must show the final times.
+        if let Some(change) = update.notice
+            && update.time_shift.is_none()
+        {
             let mut batch = self.current_performances(venue.id, &mut update.notice_from)?;
             batch.retain(|performance| self.now_ms < performance.schedule.occupied_until_ms());
             self.apply_to_ledger(marquee_ledger::Command::AnnounceVenueChange {
@@ -69,6 +89,33 @@ impl ApplyContext<'_, '_> {
         };
         self.tables.venues.put_supplement(venue.id.0, &supplement)?;
         Ok(has_more)
+    }
+
+    /// Moves a performance without announcing a rescheduling.
+    fn shift_performance(
+        &mut self,
+        mut performance: Performance,
+        shift: &TimeShift,
+    ) -> Result<(), ApplyError> {
+        let schedule = shift.apply(performance.schedule);
+        if performance.stamp.created_ms > shift.changed_ms || schedule == performance.schedule {
+            return Ok(());
+        }
+        performance.schedule = schedule;
+        let id = performance.id;
+        let keeps_kinds = self.keeps_kinds;
+        let amend = |terms| marquee_ledger::Command::AmendPerformance { performance: id, terms, keeps_kinds };
+        if self.sales.ask(amend(performance.terms()))?.is_err() {
+            // The new time overlaps a performance that has yet to move. The ledger lets one that shares its hall move
+            // there, and checks no overlap while the start stays the same.
+            let mut sharing = performance.terms();
+            if let Some(occupancy) = &mut sharing.occupancy {
+                occupancy.is_shared = true;
+            }
+            self.apply_to_ledger(amend(sharing))?;
+            self.apply_to_ledger(amend(performance.terms()))?;
+        }
+        self.put_performance(performance).map(drop)
     }
 }
 

@@ -2,6 +2,7 @@
 
 mod actions;
 mod changes;
+mod durations;
 mod performances;
 mod preview;
 
@@ -358,6 +359,7 @@ impl<'c> Plan<'c> {
             .inspect(|_performance| notify(1))
             .try_for_each(|()| std::future::ready(Ok(())))
             .await?;
+        self.complete_durations(writer).await?;
         Ok(self.preview())
     }
 
