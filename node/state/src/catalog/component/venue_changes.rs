@@ -102,20 +102,31 @@ impl ApplyContext<'_, '_> {
             return Ok(());
         }
         performance.schedule = schedule;
-        let id = performance.id;
-        let keeps_kinds = self.keeps_kinds;
-        let amend = |terms| marquee_ledger::Command::AmendPerformance { performance: id, terms, keeps_kinds };
-        if self.sales.ask(amend(performance.terms()))?.is_err() {
-            // The new time overlaps a performance that has yet to move. The ledger lets one that shares its hall move
-            // there, and checks no overlap while the start stays the same.
-            let mut sharing = performance.terms();
-            if let Some(occupancy) = &mut sharing.occupancy {
-                occupancy.is_shared = true;
-            }
-            self.apply_to_ledger(amend(sharing))?;
-            self.apply_to_ledger(amend(performance.terms()))?;
+        let announces = std::mem::replace(&mut self.announces, false);
+        let result = self.amend_despite_overlap(performance);
+        self.announces = announces;
+        result.map(drop)
+    }
+
+    /// The new time may overlap a performance that has yet to move. The ledger lets one that shares its hall move there,
+    /// and checks no overlap while the start stays the same.
+    fn amend_despite_overlap(&mut self, performance: Performance) -> Result<Outcome, ApplyError> {
+        let result = self.amend_performance(performance.clone());
+        if !matches!(
+            result,
+            Err(ApplyError::Refused(Refusal::Sale(marquee_ledger::Refusal::HallTaken { .. })))
+        ) {
+            return result;
         }
-        self.put_performance(performance).map(drop)
+        let schedule = performance.schedule;
+        let mut sharing = performance;
+        if let Some(occupancy) = &mut sharing.schedule.occupancy {
+            occupancy.is_shared = true;
+        }
+        let id = sharing.id;
+        self.amend_performance(sharing)?;
+        let moved = self.performance(id)?;
+        self.amend_performance(Performance { schedule, ..moved })
     }
 }
 
