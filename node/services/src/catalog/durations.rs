@@ -19,7 +19,7 @@ use marquee_state::organizations::{Resource, VenueShare, share_terms};
 use super::scheduling::IN_FLIGHT_MAX;
 use super::{CatalogWriter, WriteError};
 
-/// How often the ends are written if performances are edited at the same time.
+/// The maximum number of attempts to write the ends, which concurrent edits can reject.
 const ATTEMPTS_MAX: usize = 3;
 
 /// A performance that keeps its end, because its event's duration would make it overlap another.

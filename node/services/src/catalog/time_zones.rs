@@ -14,7 +14,7 @@ use super::{CatalogWriter, WriteError};
 
 impl CatalogWriter {
     /// Replaces a venue's details. If its time zone changes, its upcoming performances move to the same local times in
-    /// the new zone. That is no rescheduling, so buyers get no right to a refund.
+    /// the new zone. This is not a rescheduling, so buyers get no right to a refund.
     ///
     /// # Errors
     /// See [`write`](Self::write).

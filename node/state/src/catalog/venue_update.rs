@@ -41,6 +41,13 @@ pub struct TimeShift {
 }
 
 impl TimeShift {
+    /// Returns the stored end after which a performance may have to move. It can be in the past, because tonight's
+    /// performance may already have ended in the wrong time zone.
+    pub(super) fn earliest_end_ms(&self) -> u64 {
+        let delays = self.offsets.iter().filter_map(|(_from_ms, offset_ms)| u64::try_from(*offset_ms).ok());
+        self.changed_ms.saturating_sub(delays.max().unwrap_or(0))
+    }
+
     /// Returns the moved schedule. It keeps its last rescheduling, and a sale that has begun stays open.
     pub(super) fn apply(&self, mut schedule: Schedule) -> Schedule {
         let offset_at = |at_ms: u64| {

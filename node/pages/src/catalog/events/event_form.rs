@@ -155,7 +155,7 @@ pub(crate) async fn update_event(
     organizer.show_rejected_form(&form_state, &build_edit_page(&organizer, &event, &form_state))
 }
 
-/// Describes each performance that a new duration would not reach.
+/// Describes each performance that keeps its end, because the new duration would make it overlap.
 fn describe_overlaps(organizer: &OrganizerContext, event: &Event, facts: &EventDetails) -> Vec<String> {
     if facts.duration_min == event.facts.duration_min {
         return Vec::new();

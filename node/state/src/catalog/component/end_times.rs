@@ -55,12 +55,22 @@ impl ApplyContext<'_, '_> {
         venue: VenueId,
         cursor: &mut Option<PerformanceId>,
     ) -> Result<Vec<Performance>, FatalError> {
+        self.performances_current_at(venue, self.now_ms, cursor)
+    }
+
+    /// Like [`current_performances`](Self::current_performances), at the time `at_ms`.
+    pub(super) fn performances_current_at(
+        &self,
+        venue: VenueId,
+        at_ms: u64,
+        cursor: &mut Option<PerformanceId>,
+    ) -> Result<Vec<Performance>, FatalError> {
         let mut current: Vec<Performance> = Vec::new();
         let Some((first, end_times)) = cursor.take().zip(self.end_times.0.get(&venue.partition())) else {
             return Ok(current);
         };
         for (id, end_ms) in end_times.range(first..) {
-            if self.now_ms < *end_ms
+            if at_ms < *end_ms
                 && let Some(performance) = self.tables.performances.get::<Performance>(id.0)?
                 && performance.venue == venue
                 && !performance.is_undated()

@@ -63,7 +63,8 @@ impl ApplyContext<'_, '_> {
     /// Stores the remaining work, and returns whether there is any.
     fn update_next_batch(&mut self, venue: &Venue, mut update: VenueUpdate) -> Result<bool, ApplyError> {
         if let Some(mut shift) = update.time_shift.take() {
-            for performance in self.current_performances(venue.id, &mut shift.from)? {
+            let at_ms = shift.earliest_end_ms();
+            for performance in self.performances_current_at(venue.id, at_ms, &mut shift.from)? {
                 self.shift_performance(performance, &shift)?;
             }
             update.time_shift = shift.from.is_some().then_some(shift);

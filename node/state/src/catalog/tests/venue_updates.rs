@@ -4,6 +4,7 @@ use marquee_ledger::Command as LedgerCommand;
 
 use super::*;
 use crate::catalog::Command;
+use crate::catalog::terms::RecordSupplement;
 use crate::levels;
 
 fn busy_venue(level: Level) -> (Fixture, VenueId, Vec<PerformanceId>) {
@@ -60,6 +61,27 @@ fn batches_survive_a_restart_and_a_second_tax_change() {
     }
     assert_eq!(notified(&fixture), performances);
     assert!(updating_venues(&fixture).is_empty());
+}
+
+#[test]
+fn a_performance_that_ended_only_in_the_wrong_time_zone_moves() {
+    let (mut fixture, venue, hall, event, _first) = oakland_fixture();
+    let [past, tonight] = [10, 3].map(|hours_ago| {
+        let mut offer = offer_in_hours(0);
+        offer.schedule.starts_at_ms = NOW_MS - hours_ago * HOUR_MS;
+        offer.schedule.on_sale_until_ms = offer.schedule.starts_at_ms;
+        let create = Action::CreatePerformance { key: None, event, event_owner: None, hall, offer };
+        fixture.create(create).performance().unwrap()
+    });
+    let before = fixture.copy.read().venue(venue).unwrap().facts.clone();
+    let facts = VenueDetails { time_zone: "Etc/GMT+12".to_owned(), ..before };
+    let action = Action::UpdateVenue { venue, version: None, facts };
+    let command = Box::new(ActionRequest { by: OWNER, action });
+    let offsets = vec![(NOW_MS - 3 * HOUR_MS, 4 * HOUR_MS as i64)];
+    let supplement = Box::new(RecordSupplement::for_time_shift(offsets));
+    fixture.submit(&Command::WithTerms { command, supplement });
+    let starts = [past, tonight].map(|id| fixture.copy.read().performance(id).unwrap().schedule.starts_at_ms);
+    assert_eq!(starts, [NOW_MS - 10 * HOUR_MS, NOW_MS + HOUR_MS]);
 }
 
 #[test]
