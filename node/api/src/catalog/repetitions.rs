@@ -2,7 +2,7 @@
 
 use axum::extract::State;
 use marquee_formats::forms::RecurrenceForm;
-use marquee_formats::forms::recurrence::{INTERVAL_MINUTES, RecurrenceStart, WEEKDAYS, interval_times};
+use marquee_formats::forms::recurrence::{INTERVAL_MINUTES, RecurrenceStart, WEEKDAYS};
 use marquee_http::extract::{Access, Caller, Id, IdempotencyKey, Json};
 use marquee_http::routing::Routes;
 use marquee_http::{App, api_handler, routes};
@@ -159,6 +159,7 @@ impl RepetitionForm {
             times: self.times.join(", "),
             except: self.except.join(", "),
             except_ranges: String::new(),
+            uses_program_day: false,
         };
         let zone = app.replica.catalog_cache().read().time_zone(model.venue);
         let Some(RepetitionInterval { first_time, last_time, every_minutes }) = &self.interval else {
@@ -167,8 +168,9 @@ impl RepetitionForm {
         if !self.times.is_empty() {
             faults.add("/times", "must be omitted if there is an interval");
         }
-        let times = faults
-            .with_prefix("/interval", |faults| interval_times(first_time, last_time, *every_minutes, faults));
+        let times = faults.with_prefix("/interval", |faults| {
+            form.interval_times(first_time, last_time, *every_minutes, faults)
+        });
         form.start_times_every(&times?, &zone, app.now_ms(), faults)
     }
 

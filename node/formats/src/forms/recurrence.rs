@@ -7,6 +7,7 @@ use jiff::civil::{Date, DateTime, Time, Weekday};
 use jiff::tz::TimeZone;
 use jiff::{SignedDuration, Timestamp};
 use marquee_ledger::plural::counted;
+use marquee_state::catalog::program_day;
 use marquee_state::catalog::validation::{self, FieldFaults};
 
 use crate::datetime::{self, ParseDateTimeError};
@@ -21,6 +22,7 @@ const DAYS_MAX: i32 = 5 * 366;
 const TIMES_PER_DAY_MAX: usize = 24;
 /// Maximum number of errors reported for nonexistent or ambiguous local times.
 const REPORTED_ERRORS_MAX: usize = 5;
+const DAY: SignedDuration = SignedDuration::from_hours(24);
 
 /// A recurring schedule of performances.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -38,6 +40,8 @@ pub struct RecurrenceForm {
     /// Ranges to exclude, such as `2026-12-24 – 2026-12-26`. A form needs both fields, because a date picker cannot
     /// hold a range.
     pub except_ranges: String,
+    /// Whether the days are [program days](program_day), so that a time after midnight is on the next calendar day.
+    pub uses_program_day: bool,
 }
 
 /// Start time of one performance in the series.
@@ -76,22 +80,62 @@ impl RecurrenceForm {
         Some(starts)
     }
 
-    /// Like [`start_times`](Self::start_times), with the [`interval_times`] instead of the listed ones. Omits the
-    /// starts that have already passed today.
+    /// Like [`start_times`](Self::start_times), with the [`interval_times`](Self::interval_times) instead of the listed
+    /// ones. Omits the starts that have already passed today.
     pub fn start_times_every(
         &self,
-        times: &[Time],
+        times: &[SignedDuration],
         zone: &TimeZone,
         now_ms: u64,
         faults: &mut FieldFaults,
     ) -> Option<Vec<RecurrenceStart>> {
-        let mut starts = Self::combine(&self.expand_days(faults)?, times, zone, faults)?;
-        if starts.last().is_some_and(|last| last.at_ms > now_ms) {
-            let today = to_local(now_ms, zone).date();
-            starts.retain(|start| start.at_ms > now_ms || start.local.date() < today);
+        let days = self.expand_days(faults)?;
+        let mut starts = Self::combine(&days, times, zone, faults)?;
+        let now = to_local(now_ms, zone);
+        let today = if self.uses_program_day { program_day::of(now) } else { now.date() };
+        if days.first().is_some_and(|first| *first >= today)
+            && starts.last().is_some_and(|last| last.at_ms > now_ms)
+        {
+            starts.retain(|start| start.at_ms > now_ms);
         }
         check_first_start(&starts, now_ms, faults);
         Some(starts)
+    }
+
+    /// Returns the times at a fixed interval from `first_time` to at most `last_time`, adding errors to `faults`. Each is
+    /// the wall-clock time since the midnight of its day's date.
+    pub fn interval_times(
+        &self,
+        first_time: &str,
+        last_time: &str,
+        every_minutes: u32,
+        faults: &mut FieldFaults,
+    ) -> Option<Vec<SignedDuration>> {
+        let first = parse_time_field("/first_time", first_time, faults);
+        let last = parse_time_field("/last_time", last_time, faults);
+        if !INTERVAL_MINUTES.contains(&every_minutes) {
+            let (least, most) = INTERVAL_MINUTES.into_inner();
+            faults.add("/every_minutes", format!("must be between {least} and {most} minutes"));
+            return None;
+        }
+        let mut first = self.since_midnight(first?);
+        let last = self.since_midnight(last?);
+        // An interval such as 5:00 to 9:00 is one morning, not the end of one night and the start of the next day.
+        if first >= DAY && last < DAY {
+            first -= DAY;
+        }
+        if last < first {
+            faults.add("/last_time", "must not be before the first time");
+            return None;
+        }
+        let step = SignedDuration::from_mins(every_minutes.into());
+        let times = std::iter::successors(Some(first), |time| time.checked_add(step));
+        Some(times.take_while(|time| *time <= last).collect())
+    }
+
+    fn since_midnight(&self, time: Time) -> SignedDuration {
+        let elapsed = time.duration_since(Time::midnight());
+        if self.uses_program_day && time.hour() < program_day::START_HOUR { elapsed + DAY } else { elapsed }
     }
 
     /// Adds an error for each excluded date or range that lies wholly outside the period, as after a mistyped year.
@@ -120,7 +164,7 @@ impl RecurrenceForm {
 
     fn combine(
         days: &[Date],
-        times: &[Time],
+        times: &[SignedDuration],
         zone: &TimeZone,
         faults: &mut FieldFaults,
     ) -> Option<Vec<RecurrenceStart>> {
@@ -141,10 +185,18 @@ impl RecurrenceForm {
         }
         let mut starts = Vec::with_capacity(days.len() * times.len());
         let mut skipped = 0;
-        for local in days.iter().flat_map(|day| times.iter().map(|time| day.to_datetime(*time))) {
+        for (day, time) in days.iter().flat_map(|day| times.iter().map(move |time| (*day, *time))) {
+            let local = day.to_datetime(Time::midnight()).saturating_add(time);
             match validation::parse_instant(&local.to_string(), zone) {
                 Ok(at_ms) => starts.push(RecurrenceStart { at_ms, local }),
                 Err(_wrong) if skipped == REPORTED_ERRORS_MAX => {}
+                Err(_wrong) if time >= DAY && zone.to_ambiguous_timestamp(local).is_ambiguous() => {
+                    skipped += 1;
+                    faults.add(
+                        "/times",
+                        format!("the clocks change in the night after {day}: choose another time, or leave that day out"),
+                    );
+                }
                 Err(wrong) => {
                     skipped += 1;
                     faults.add("/times", format!("{wrong}, or leave that day out"));
@@ -187,11 +239,11 @@ impl RecurrenceForm {
         Some(days)
     }
 
-    fn parse_times(&self, faults: &mut FieldFaults) -> Option<Vec<Time>> {
+    fn parse_times(&self, faults: &mut FieldFaults) -> Option<Vec<SignedDuration>> {
         let read = datetime::parse_times(&self.times);
         let is_fit = read.iter().all(Result::is_ok);
-        let times: BTreeSet<Time> =
-            read.into_iter().filter_map(|time| faults.ok_or_record("/times", time)).collect();
+        let times = read.into_iter().filter_map(|time| faults.ok_or_record("/times", time));
+        let times: BTreeSet<SignedDuration> = times.map(|time| self.since_midnight(time)).collect();
         if is_fit && times.is_empty() {
             faults.add("/times", "write at least one time, such as 19:30");
         }
@@ -200,31 +252,6 @@ impl RecurrenceForm {
         }
         (is_fit && (1..=TIMES_PER_DAY_MAX).contains(&times.len())).then(|| times.into_iter().collect())
     }
-}
-
-/// Returns the times of day at a fixed interval from `first_time` to at most `last_time`, adding errors to `faults`.
-pub fn interval_times(
-    first_time: &str,
-    last_time: &str,
-    every_minutes: u32,
-    faults: &mut FieldFaults,
-) -> Option<Vec<Time>> {
-    let first = parse_time_field("/first_time", first_time, faults);
-    let last = parse_time_field("/last_time", last_time, faults);
-    if !INTERVAL_MINUTES.contains(&every_minutes) {
-        let (least, most) = INTERVAL_MINUTES.into_inner();
-        faults.add("/every_minutes", format!("must be between {least} and {most} minutes"));
-        return None;
-    }
-    let first = first?;
-    let last = last?;
-    if last < first {
-        faults.add("/last_time", "must not be before the first time");
-        return None;
-    }
-    let step = SignedDuration::from_mins(every_minutes.into());
-    let times = std::iter::successors(Some(first), |time| time.checked_add(step).ok());
-    Some(times.take_while(|time| *time <= last).collect())
 }
 
 /// Formats a timestamp as local time for an input field: `2026-12-05T19:30`.
@@ -278,6 +305,7 @@ mod tests {
             times: times.to_owned(),
             except: except.to_owned(),
             except_ranges: String::new(),
+            uses_program_day: false,
         }
     }
 
@@ -291,6 +319,41 @@ mod tests {
                 Err(faults.into_iter().map(|fault| format!("{} {}", fault.pointer, fault.detail)).collect())
             }
         }
+    }
+
+    /// Returns each start's day and time, or the field of the first error.
+    fn expand_interval(form: &RecurrenceForm, first: &str, last: &str, minutes: u32, now: &str) -> String {
+        let now_ms = validation::parse_instant(now, &TimeZone::UTC).unwrap();
+        let mut faults = FieldFaults::default();
+        let times = form.interval_times(first, last, minutes, &mut faults);
+        let starts =
+            times.and_then(|times| form.start_times_every(&times, &TimeZone::UTC, now_ms, &mut faults));
+        let starts = starts.unwrap_or_default().into_iter();
+        let starts: Vec<_> = starts.map(|start| start.local.strftime("%d %H:%M").to_string()).collect();
+        faults.finish().map_or_else(|faults| faults[0].pointer.clone(), |()| starts.join(", "))
+    }
+
+    #[test]
+    fn a_program_day_includes_the_night_after_it() {
+        let calendar =
+            recurrence_form("2026-12-04", "2026-12-05", &["fri", "sat"], "00:00 22:00", "2026-12-05");
+        let form = RecurrenceForm { uses_program_day: true, ..calendar.clone() };
+        assert_eq!(expand_recurrence(&calendar, 0).unwrap(), ["2026-12-04T00:00:00", "2026-12-04T22:00:00"]);
+        assert_eq!(expand_recurrence(&form, 0).unwrap(), ["2026-12-04T22:00:00", "2026-12-05T00:00:00"]);
+
+        let earlier = "2026-12-01T12:00";
+        for (first, last, now, expected) in [
+            ("23:00", "01:00", earlier, "04 23:00, 05 00:00, 05 01:00"),
+            ("23:00", "01:00", "2026-12-05T00:30", "05 01:00"),
+            ("00:00", "01:00", earlier, "05 00:00, 05 01:00"),
+            ("05:00", "07:00", earlier, "04 05:00, 04 06:00, 04 07:00"),
+            ("05:00", "07:00", "2026-12-04T06:30", "04 07:00"),
+            ("02:00", "01:00", earlier, "/last_time"),
+            ("10:00", "09:00", earlier, "/last_time"),
+        ] {
+            assert_eq!(expand_interval(&form, first, last, 60, now), expected, "{first} to {last} at {now}");
+        }
+        assert_eq!(expand_interval(&calendar, "23:00", "01:00", 60, earlier), "/last_time");
     }
 
     #[test]
@@ -340,16 +403,7 @@ mod tests {
     #[test]
     fn interval_fills_each_day_and_omits_what_has_passed_today() {
         let form = recurrence_form("2026-12-05", "2026-12-06", &["sat", "sun"], "", "");
-        let expand = |first: &str, last: &str, minutes, now: &str| {
-            let now_ms = validation::parse_instant(now, &TimeZone::UTC).unwrap();
-            let mut faults = FieldFaults::default();
-            let times = interval_times(first, last, minutes, &mut faults);
-            let starts =
-                times.and_then(|times| form.start_times_every(&times, &TimeZone::UTC, now_ms, &mut faults));
-            let starts = starts.unwrap_or_default().into_iter();
-            let starts: Vec<_> = starts.map(|start| start.local.strftime("%d %H:%M").to_string()).collect();
-            faults.finish().map_or_else(|faults| faults[0].pointer.clone(), |()| starts.join(", "))
-        };
+        let expand = |first, last, minutes, now| expand_interval(&form, first, last, minutes, now);
         let morning = "2026-12-05T10:10";
         assert_eq!(expand("10:00", "11:00", 30, morning), "05 10:30, 05 11:00, 06 10:00, 06 10:30, 06 11:00");
         assert_eq!(expand("23:00", "23:59", 45, morning), "05 23:00, 05 23:45, 06 23:00, 06 23:45");

@@ -185,18 +185,18 @@ async fn series_is_previewed_and_created_once() {
     base.extend([
         ("from", "2099-03-01"),
         ("until", "2099-03-31"),
-        ("weekdays", "fri"),
+        ("weekdays", "sat"),
         ("weekdays", "sun"),
         ("times", "02:30, 19:30"),
         ("except", ""),
         ("doors_before", "45"),
         ("sale_ends_before", "30"),
     ]);
-    // In Los Angeles, daylight saving time starts on Sunday, March 8, 2099.
+    // In Los Angeles, daylight saving time starts in the night after Saturday, March 7, 2099.
     let gap = browser.submit(&form, &path, &base).await;
     assert_page(&gap, 422, "Repeat");
     assert_eq!(invalid_fields(&gap), ["times"]);
-    assert!(body_text(&gap).contains("2099-03-08T02:30:00"), "{}", body_text(&gap));
+    assert!(body_text(&gap).contains("The clocks change in the night after"), "{}", body_text(&gap));
     let backwards = browser.submit(&form, &path, &override_fields(&base, &[("until", "2099-02-01")])).await;
     assert_eq!(invalid_fields(&backwards), ["until"]);
     let past = override_fields(&base, &[("from", "2020-03-01"), ("until", "2020-03-31"), ("times", "19:30")]);
@@ -205,22 +205,23 @@ async fn series_is_previewed_and_created_once() {
     let half = override_fields(&base, &[("times", "7:30")]);
     assert_eq!(invalid_fields(&browser.submit(&form, &path, &half).await), ["times"], "7:30 is ambiguous");
     let american =
-        [("from", "3/1/2099"), ("until", "3/31/2099"), ("times", "2:30 AM, 7:30 PM"), ("except", "3/8/2099")];
+        [("from", "3/1/2099"), ("until", "3/31/2099"), ("times", "2:30 AM, 7:30 PM"), ("except", "3/7/2099")];
     let seen = browser.submit(&form, &path, &override_fields(&base, &american)).await;
     assert_eq!(element_text(&seen, "preview-count"), "16 performances will be created");
 
-    let good = override_fields(&base, &[("except", "2099-03-08")]);
+    let good = override_fields(&base, &[("except", "2099-03-07")]);
     let mut closed = good.clone();
     closed.push(("except_ranges", "3/9/2099 to 3/20/2099"));
     let seen = browser.submit(&form, &path, &closed).await;
-    assert_eq!(element_text(&seen, "preview-count"), "10 performances will be created");
+    assert_eq!(element_text(&seen, "preview-count"), "12 performances will be created");
     let mistyped = override_fields(&base, &[("times", "19:30"), ("except", "2098-03-08")]);
     assert_eq!(invalid_fields(&browser.submit(&form, &path, &mistyped).await), ["except"]);
 
     let seen = browser.submit(&form, &path, &good).await;
     assert_page(&seen, 200, "Repeat");
     assert_eq!(element_text(&seen, "preview-count"), "16 performances will be created");
-    assert!(!body_text(&seen).contains("Mar 8, 2099"));
+    assert!(!body_text(&seen).contains("Mar 7, 2099"));
+    assert!(body_text(&seen).contains("(night from Sun to Mon)"));
     let count = async || {
         let dates = show.get(&format!("/v1/events/{}/performances?limit=200", show.event), &[]).await.json();
         dates["items"].as_array().unwrap().len()
@@ -247,10 +248,11 @@ async fn series_is_previewed_and_created_once() {
     assert_eq!(element_text(&page, "made"), "16 performances were created.");
     let dates =
         show.get(&format!("/v1/events/{}/performances?from=2099-01-01", show.event), &[]).await.json();
-    let first = &dates["items"][0];
-    assert_eq!(first["local_starts_at"], "2099-03-01T02:30:00");
-    assert_eq!(first["doors_at"], "2099-03-01T09:45:00Z");
-    assert_eq!(first["on_sale_until"], "2099-03-01T10:00:00Z");
+    assert_eq!(dates["items"][0]["local_starts_at"], "2099-03-01T19:30:00");
+    let late = &dates["items"][1];
+    assert_eq!(late["local_starts_at"], "2099-03-02T02:30:00");
+    assert_eq!(late["doors_at"], "2099-03-02T09:45:00Z");
+    assert_eq!(late["on_sale_until"], "2099-03-02T10:00:00Z");
     show.close().await;
 }
 

@@ -240,6 +240,7 @@ org-series-until = Letzter Tag
 org-weekdays = Wochentage
 org-series-times = Uhrzeiten
 org-series-each-day = An jedem Tag
+org-series-night-hint = Eine Uhrzeit vor 6:00 Uhr gehört zur Nacht nach dem gewählten Tag.
 org-series-listed-times = Zu bestimmten Uhrzeiten
 org-series-every = { $minutes ->
     [one] Jede Minute
@@ -247,7 +248,8 @@ org-series-every = { $minutes ->
 }
 org-series-first-time = Erste Uhrzeit
 org-series-last-time = Letzte Uhrzeit
-org-fault-time-order = Die letzte Uhrzeit darf nicht vor der ersten liegen.
+org-fault-time-order = Die letzte Uhrzeit darf nicht vor der ersten liegen, außer in der folgenden Nacht vor 6:00 Uhr.
+org-fault-night-change = In der Nacht nach dem { $day } werden die Uhren umgestellt. Wählen Sie eine andere Zeit, oder lassen Sie den Tag aus.
 org-series-window = Einlasszeitraum
 org-series-window-hint = Außerhalb dieses Zeitraums weist der Einlass ein Ticket ab. Bei einem leeren Feld gelten die Einlassregeln des Veranstaltungsorts: standardmäßig beliebig früh und bis nach dem Ende.
 org-series-opens = Einlass ab (Minuten vor Beginn)

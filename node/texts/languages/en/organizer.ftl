@@ -240,6 +240,7 @@ org-series-until = Last day
 org-weekdays = Days of the week
 org-series-times = Times
 org-series-each-day = Each day
+org-series-night-hint = A time before 6:00 AM belongs to the night after the selected day.
 org-series-listed-times = At certain times
 org-series-every = { $minutes ->
     [one] Every minute
@@ -247,7 +248,8 @@ org-series-every = { $minutes ->
 }
 org-series-first-time = First time
 org-series-last-time = Last time
-org-fault-time-order = The last time must not be before the first time.
+org-fault-time-order = The last time must not be before the first time, unless it is in the following night, before 6:00 AM.
+org-fault-night-change = The clocks change in the night after { $day }. Choose another time, or skip that date.
 org-series-window = Admission window
 org-series-window-hint = The door refuses a ticket outside this window. An empty field keeps the venue’s door rules, which by default admit at any earlier time and until after the end.
 org-series-opens = Admit from (minutes before the start)

@@ -240,6 +240,7 @@ org-series-until = Último día
 org-weekdays = Días de la semana
 org-series-times = Horas
 org-series-each-day = Cada día
+org-series-night-hint = Una hora anterior a las 6:00 pertenece a la noche que sigue al día elegido.
 org-series-listed-times = A horas concretas
 org-series-every = { $minutes ->
     [one] Cada minuto
@@ -247,7 +248,8 @@ org-series-every = { $minutes ->
 }
 org-series-first-time = Primera hora
 org-series-last-time = Última hora
-org-fault-time-order = La última hora no puede ser anterior a la primera.
+org-fault-time-order = La última hora no puede ser anterior a la primera, salvo en la madrugada siguiente, antes de las 6:00.
+org-fault-night-change = Los relojes cambian en la noche que sigue al { $day }. Elija otra hora u omita ese día.
 org-series-window = Franja de acceso
 org-series-window-hint = Fuera de esta franja, el control de acceso rechaza la entrada. Un campo vacío mantiene las reglas de acceso del recinto, que por defecto admiten con cualquier antelación y hasta después del final.
 org-series-opens = Acceso desde (minutos antes del comienzo)

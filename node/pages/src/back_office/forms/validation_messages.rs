@@ -179,6 +179,11 @@ const MESSAGE_PATTERNS: &[(&str, &str, &[&str])] = &[
     ("none of these weekdays falls between the first and the last day", "org-fault-no-days", &[]),
     ("* performances exceed the limit of *", "org-fault-many", &["count", "most"]),
     ("must not be before the first time", "org-fault-time-order", &[]),
+    (
+        "the clocks change in the night after *: choose another time, or leave that day out",
+        "org-fault-night-change",
+        &["day"],
+    ),
     ("must not be before the first day", "org-fault-backwards", &[]),
     ("must be within five years of the first day", "org-fault-long", &[]),
     ("must be a color such as #1a2b3c", "settings-color-hint", &[]),

@@ -6,7 +6,7 @@ use askama::Template;
 use axum::response::Response;
 use marquee_formats::datetime;
 use marquee_formats::forms::RecurrenceForm;
-use marquee_formats::forms::recurrence::{WEEKDAYS, interval_times};
+use marquee_formats::forms::recurrence::WEEKDAYS;
 use marquee_formats::forms::warnings::lost_charge_warnings;
 use marquee_http::extract::{Id, Query};
 use marquee_ledger::{EventId, HallId};
@@ -20,6 +20,7 @@ use marquee_state::catalog::entity::{Event, Schedule};
 use marquee_state::catalog::terms::{ResolvedTerms, Resolver};
 use marquee_state::catalog::validation::FieldFaults;
 use marquee_state::organizations::{Permission, Resource};
+use marquee_views::catalog::start_text::format_start;
 
 use super::hall_selection::{HallQuery, SelectedHall, initial_hall};
 use super::performance_form::{time_field, time_zone_hint};
@@ -229,6 +230,7 @@ fn parse_schedules(
         times: fields.get_list("times").join(", "),
         except: fields.get_list("except").join(", "),
         except_ranges: fields.get("except_ranges"),
+        uses_program_day: true,
     };
     let mut offset_ms = |name: &str| {
         let minutes = fields.parse_number::<u64>(name, errors).unwrap_or(0);
@@ -241,10 +243,9 @@ fn parse_schedules(
     let ends_ms = offset_ms("sale_ends_before");
     let mut faults = FieldFaults::default();
     let starts = match fields.parse_number::<u32>("every_minutes", errors) {
-        Some(minutes) => {
-            interval_times(&fields.get("first_time"), &fields.get("last_time"), minutes, &mut faults)
-                .and_then(|times| form.start_times_every(&times, &hall.zone, now_ms, &mut faults))
-        }
+        Some(minutes) => form
+            .interval_times(&fields.get("first_time"), &fields.get("last_time"), minutes, &mut faults)
+            .and_then(|times| form.start_times_every(&times, &hall.zone, now_ms, &mut faults)),
         None => form.start_times(&hall.zone, now_ms, &mut faults),
     };
     let starts = starts.unwrap_or_default();
@@ -351,7 +352,7 @@ fn build_overlaps(
         .collect();
     let catalog = organizer.app.replica.catalog_cache().read();
     let listed = overlapping.iter().take(LISTED_OVERLAPS_MAX).map(|new| {
-        let date = localizer.format_time(new.starts_at_ms(), &hall.zone).text;
+        let date = format_start(localizer.texts(), new.starts_at_ms(), &hall.zone, localizer.now_ms()).text;
         // In a shared hall, the other performance can be another seller's unpublished one.
         let other_event =
             new.find_obstacle(&catalog).and_then(|other| catalog.event(catalog.performance(other)?.event));
@@ -433,7 +434,10 @@ fn time_fields(localizer: &Localizer) -> [Field; 4] {
         Field::with_kind("time", name, localizer.t(label)).required().shown_when("every_minutes", &INTERVALS)
     };
     [
-        Field::select("every_minutes", localizer.t("org-series-each-day"), options).required().full_width(),
+        Field::select("every_minutes", localizer.t("org-series-each-day"), options)
+            .with_hint(localizer.t("org-series-night-hint"))
+            .required()
+            .full_width(),
         Field::with_kind("time", "times", localizer.t("org-series-times"))
             .repeated()
             .required()

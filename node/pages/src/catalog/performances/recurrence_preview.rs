@@ -3,6 +3,7 @@
 use marquee_services::catalog::repetition::Repetition;
 use marquee_services::catalog::scheduling::SlotStatus;
 use marquee_texts::FormattedTime;
+use marquee_views::catalog::start_text::format_start;
 
 use super::hall_selection::SelectedHall;
 use super::recurrence::{Series, hash_recurrence_fields};
@@ -58,7 +59,7 @@ impl RecurrencePreview {
     ) -> Self {
         let new = series.with_status(slots, SlotStatus::Free).into_iter().map(|(schedule, variant)| Start {
             at_ms: schedule.starts_at_ms,
-            when: localizer.format_time(schedule.starts_at_ms, &hall.zone),
+            when: format_start(localizer.texts(), schedule.starts_at_ms, &hall.zone, localizer.now_ms()),
             price_list: series.variants[variant].0.price_list.as_ref().map(|(_id, name)| name.as_str()),
         });
         let new: Vec<Start<'_>> = new.collect();
