@@ -92,8 +92,32 @@ pub fn terms_warnings(terms: &PartialTerms, context: &WarningContext<'_>) -> Vec
     warnings
 }
 
-/// Returns translated warnings about the fees and tax that were set for the event's last performance, and that no layer
-/// sets for a new one. A price list or event terms prevent them from being copied.
+/// Returns the fees and tax that were set for the event's last performance, and that no layer sets for a new one. A
+/// price list or event terms prevent them from being copied.
+pub(crate) fn lost_charges(catalog: &CatalogIndex, event: EventId, resolved: &ResolvedTerms) -> PartialTerms {
+    let Some(last) = catalog.event_schedule(event, 0..u64::MAX).next_back() else {
+        return PartialTerms::default();
+    };
+    let mut current = catalog.current_terms(last);
+    if current.currency != resolved.terms.currency {
+        return PartialTerms::default();
+    }
+    // Price lists differ on purpose, so a value that the last performance inherits does not count.
+    let own = match &catalog.performance_supplement(last.id).inheritance {
+        Some(inheritance) => &inheritance.overrides.fields() | &inheritance.copied.fields(),
+        None => current.fields(),
+    };
+    let before = current.sales_rules(None);
+    let after = resolved.terms.sales_rules(resolved.venue_tax);
+    current.retain(&|field| {
+        let is_missing = (field == TermsField::Fees && !before.fees.is_empty() && after.fees.is_empty())
+            || (field == TermsField::Tax && before.tax.is_some() && after.tax.is_none());
+        is_missing && own.contains(&field) && resolved.source(field) == TermsSource::Default
+    });
+    current
+}
+
+/// Returns a translated warning for each fee and tax of the event's last performance that a new one would lose.
 #[must_use]
 pub fn lost_charge_warnings(
     catalog: &CatalogIndex,
@@ -101,26 +125,12 @@ pub fn lost_charge_warnings(
     resolved: &ResolvedTerms,
     texts: Texts,
 ) -> Vec<String> {
-    let Some(last) = catalog.event_schedule(event, 0..u64::MAX).next_back() else { return Vec::new() };
-    let current = catalog.current_terms(last);
-    if current.currency != resolved.terms.currency {
-        return Vec::new();
-    }
-    // Price lists differ on purpose, so a value that the last performance inherits does not count.
-    let own = match &catalog.performance_supplement(last.id).inheritance {
-        Some(inheritance) => &inheritance.overrides.fields() | &inheritance.copied.fields(),
-        None => current.fields(),
-    };
-    let is_lost = |field: TermsField| own.contains(&field) && resolved.source(field) == TermsSource::Default;
-    let before = current.sales_rules(None);
-    let after = resolved.terms.sales_rules(resolved.venue_tax);
+    let lost = lost_charges(catalog, event, resolved).sales_rules(None);
     let mut warnings = Vec::new();
-    if is_lost(TermsField::Fees) && after.fees.is_empty() {
-        for fee in &before.fees {
-            warnings.push(texts.with("terms-lost-fee", "name", fee.name.as_str()));
-        }
+    for fee in &lost.fees {
+        warnings.push(texts.with("terms-lost-fee", "name", fee.name.as_str()));
     }
-    if is_lost(TermsField::Tax) && before.tax.is_some() && after.tax.is_none() {
+    if lost.tax.is_some() {
         warnings.push(texts.t("terms-lost-tax").into_owned());
     }
     warnings

@@ -166,6 +166,20 @@ async fn a_new_performance_with_prices_inherits_the_rules() {
     );
     let performances = stored(&show);
     assert_eq!(performances[3].0.sale.rules, performances[2].0.sale.rules);
+
+    // A price list replaces the last performance's terms, except for its tax and fees.
+    let fee = json!({"fees": [{"name": "Booking fee", "per": "ticket", "amount": 150}]});
+    create_premiere(&show, "2198-05-09", &fee).await;
+    create_list(&show, "Standard", 900, true).await;
+    for day in ["2198-05-10", "2198-05-11"] {
+        let fields = import_fields(&show, &format!("start,formats\n{day} 19:30,3d")).await;
+        let kept = fields.iter().filter(|field| field.ends_with("|last_performance"));
+        assert_eq!(Vec::from_iter(kept.map(|field| field.split('|').next().unwrap())), ["tax", "fees"]);
+        let performances = stored(&show);
+        let premiere = performances[4].0.sale.rules();
+        let imported = performances.last().unwrap().0.sale.rules();
+        assert_eq!((imported.tax, &imported.fees), (premiere.tax, &premiere.fees));
+    }
     show.close().await;
 }
 

@@ -24,7 +24,7 @@ pub use self::prices::common_ticket_type;
 use crate::forms::TermsForm;
 use crate::forms::currency::inherited_currency;
 use crate::forms::terms::REFUND_HOURS_MAX;
-use crate::forms::warnings::{WarningContext, terms_warnings};
+use crate::forms::warnings::{WarningContext, lost_charges, terms_warnings};
 
 /// The terms that a file states for one performance.
 #[derive(Debug, Clone, Default)]
@@ -215,7 +215,12 @@ impl TermsPatch {
             }
         }
         let stated = self.stated_terms(&resolver.resolve(&request).terms, target)?;
-        let resolved = resolver.resolve(&request.with_values(stated));
+        let mut request = request.with_values(stated);
+        let mut resolved = resolver.resolve(&request);
+        if let Some(kept) = self.kept_charges(target, &resolved) {
+            request.inheritance.copied.overlay(&kept);
+            resolved = resolver.resolve(&request);
+        }
         let mut faults = FieldFaults::default();
         if resolved.terms.prices.is_empty() && self.terms.prices.is_empty() {
             faults.add(
@@ -229,6 +234,20 @@ impl TermsPatch {
             return Err(faults);
         };
         Ok(PatchedPerformance { offer, terms: resolved.terms.clone(), resolved: Some(resolved) })
+    }
+
+    /// Returns the last performance's tax and fees that a new one would otherwise lose. A form asks about them instead.
+    fn kept_charges(&self, target: &PatchTarget<'_>, resolved: &ResolvedTerms) -> Option<PartialTerms> {
+        let catalog = target.catalog;
+        let event = target.request.event.filter(|_event| target.stored.is_none())?;
+        let last = catalog.event_schedule(event, 0..u64::MAX).next_back()?;
+        let country_of = |venue| catalog.venue(venue).map(|venue| venue.facts.country.as_str());
+        let country = target.request.venue.and_then(country_of).or(target.request.country.as_deref());
+        let is_abroad = country != country_of(last.venue);
+        let stated = self.terms.fields();
+        let mut kept = lost_charges(catalog, event, resolved);
+        kept.retain(&|field| !stated.contains(&field) && (field != TermsField::Tax || !is_abroad));
+        (!kept.is_empty()).then_some(kept)
     }
 
     fn patch_request(
