@@ -230,6 +230,7 @@ fn inject_catalog(node: &Node, catalog: &Catalog) -> anyhow::Result<()> {
                 status: PerformanceStatus::Scheduled,
                 cancelled_because: String::new(),
                 moved_from_ms: None,
+                earlier_starts_ms: Vec::new(),
                 accessibility: BTreeSet::new(),
                 formats: BTreeSet::new(),
             };

@@ -202,6 +202,19 @@ impl LedgerEntry<'_> {
             && ClaimRecord::read_all(&*self.tables.offices, performance)?.is_empty())
     }
 
+    /// Returns whether a performance has an order, or a box office may have sold tickets that it has not reported.
+    ///
+    /// # Errors
+    /// Fails on a storage error.
+    pub fn may_have_tickets(&self, performance: PerformanceId) -> Result<bool, FatalError> {
+        let first = tables::order_key(performance, OrderId(0));
+        let last = tables::order_key(performance, OrderId(u128::MAX));
+        let has_orders = self.tables.performance_orders.range::<&PairKey>(&first..=&last)?.next().is_some();
+        Ok(has_orders
+            || self.is_allotted(performance)?
+            || !ClaimRecord::read_all(&*self.tables.offices, performance)?.is_empty())
+    }
+
     pub(crate) fn cancel_performance(&mut self, performance: PerformanceId, reason: &str) -> CommandResult {
         let mut offer = self.inventory(performance)?.offer.clone();
         match offer.status {

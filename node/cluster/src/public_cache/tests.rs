@@ -127,6 +127,7 @@ fn past_performance(id: u128, key: u128) -> PublicChange {
         status: PerformanceStatus::Scheduled,
         cancelled_because: String::new(),
         moved_from_ms: None,
+        earlier_starts_ms: Vec::new(),
         accessibility: BTreeSet::new(),
         formats: BTreeSet::new(),
     })))

@@ -151,6 +151,7 @@ fn sample_performance() -> Performance {
         status: PerformanceStatus::Scheduled,
         cancelled_because: String::new(),
         moved_from_ms: None,
+        earlier_starts_ms: Vec::new(),
         accessibility: Aid::ALL.iter().copied().collect(),
         formats: Default::default(),
     }

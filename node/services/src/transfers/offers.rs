@@ -38,7 +38,7 @@ impl SalesService {
     }
 
     /// Returns the [possible codes](crate::tickets::codes::TicketKeys::all_possible_codes) of a ticket, for the
-    /// performance's start and for the one before its latest rescheduling. It checks neither the ticket nor the caller.
+    /// performance's start and for its earlier ones. It checks neither the ticket nor the caller.
     #[must_use]
     pub fn possible_ticket_codes(
         &self,
@@ -46,9 +46,13 @@ impl SalesService {
         ticket: TicketId,
         serial: u32,
     ) -> Vec<String> {
-        let starts =
-            [Some(performance.schedule.starts_at_ms), performance.moved_from_ms].into_iter().flatten();
-        let claims = starts.map(|starts_at_ms| TicketClaims {
+        let mut starts = vec![performance.schedule.starts_at_ms];
+        for at_ms in performance.moved_from_ms.iter().chain(&performance.earlier_starts_ms) {
+            if !starts.contains(at_ms) {
+                starts.push(*at_ms);
+            }
+        }
+        let claims = starts.into_iter().map(|starts_at_ms| TicketClaims {
             ticket,
             performance: performance.id,
             serial,

@@ -253,6 +253,11 @@ pub struct Performance {
     #[stored(since = 8)]
     #[serde(default)]
     pub formats: BTreeSet<Format>,
+    /// The other starts that issued ticket codes may contain, oldest first. Before feature level 23, only
+    /// `moved_from_ms` was recorded.
+    #[stored(since = 23)]
+    #[serde(default)]
+    pub earlier_starts_ms: Vec<u64>,
 }
 
 /// The start and sale times of a performance.

@@ -38,7 +38,7 @@
 //! | 20 | 22 | Price lists can follow the program day. Orders have a supplement. Refunds name lines, and recorded payments can be reversed. A returning box office is merged. |
 //! | 21 | 23 | All remaining dates of a purchase can be refunded at once. Each invoice has its own receivable, and a percentage fee stays with its performance. Events have a note for visitors. Takeovers and restores share one check of seats. |
 //! | 22 | 24 | A package's discount is measured against early-bird prices. A package on invoice has one debt, and a purchase's refunds can be marked as paid at once. A performance can have its own capacity and withheld tickets. Customers have one record. Tickets can have names, and events can forbid transfers. Free orders can be canceled until the start. A donation stays with its order, and has a note. Venues can be assigned to box offices, and have their own request secrets. A cutover drops the charges and refunds whose order did not arrive. |
-//! | 23 | 25 | A merge keeps both customers' details. Commands read only a few customers of a shared e-mail address or name. The payer of a renewal keeps their details, and the subscriber gets copies of its notices. Tills and phone orders record marketing consent. Canceling a performance notifies the recipients of its payment links. A change of buyer is a correction or a handover, and a donation keeps its donor. A renamed cause keeps its note, and a donation records its separate refunds. An exchange keeps the order of standing tickets, and its later refunds name their payment method. An erasure is rejected if its customer has changed since the review. |
+//! | 23 | 25 | A merge keeps both customers' details. Commands read only a few customers of a shared e-mail address or name. The payer of a renewal keeps their details, and the subscriber gets copies of its notices. Tills and phone orders record marketing consent. Canceling a performance notifies the recipients of its payment links. A change of buyer is a correction or a handover, and a donation keeps its donor. A performance records its earlier starts, and imported tickets have attendees. A renamed cause keeps its note, and a donation records its separate refunds. An exchange keeps the order of standing tickets, and its later refunds name their payment method. An erasure is rejected if its customer has changed since the review. |
 //!
 //! # Changing a stored type or a rule
 //!
@@ -221,6 +221,9 @@ pub const NO_GATEWAY: Level = Level(21);
 
 /// A performance keeps the note for the donations to a cause that was renamed or removed.
 pub(crate) const FORMER_CAUSES: Level = Level(23);
+
+/// A performance records every start that its tickets' codes may contain.
+pub(crate) const EARLIER_STARTS: Level = Level(23);
 
 /// The gossip key under which a node announces the highest level that it supports. A node that does not set
 /// the key supports only level 0.

@@ -473,6 +473,10 @@ impl LedgerAccess for LedgerAdapter<'_, '_> {
         self.0.may_hide(performance)
     }
 
+    fn may_have_tickets(&self, performance: PerformanceId) -> Result<bool, FatalError> {
+        self.0.may_have_tickets(performance)
+    }
+
     fn limit_quantities(
         &mut self,
         performance: PerformanceId,

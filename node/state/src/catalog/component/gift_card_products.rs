@@ -81,6 +81,7 @@ impl ApplyContext<'_, '_> {
             status: PerformanceStatus::Scheduled,
             cancelled_because: String::new(),
             moved_from_ms: None,
+            earlier_starts_ms: Vec::new(),
             accessibility: BTreeSet::new(),
             formats: BTreeSet::new(),
         }

@@ -86,6 +86,14 @@ pub trait LedgerAccess {
         Ok(false)
     }
 
+    /// Returns whether any ticket may have been issued for a performance.
+    ///
+    /// # Errors
+    /// Fails on a storage error.
+    fn may_have_tickets(&self, _performance: PerformanceId) -> Result<bool, FatalError> {
+        Ok(true)
+    }
+
     /// Replaces a performance's quantity limits. Call it after the ledger has accepted the terms, if the old or the new
     /// limits are not empty. The ledger cannot refuse. The default is for a ledger that stores no limits.
     ///
@@ -190,6 +198,7 @@ impl Catalog {
             announces_venue_changes: entry.level >= levels::CANCELLATION_FOLLOW_UP,
             keeps_kinds,
             keeps_causes: entry.level >= levels::FORMER_CAUSES,
+            keeps_starts: entry.level >= levels::EARLIER_STARTS,
             bounds_cleanup: entry.level >= levels::BOUNDED_CLEANUP,
         };
         let result = rule(&mut step);
@@ -371,6 +380,8 @@ struct ApplyContext<'t, 's> {
     keeps_kinds: bool,
     /// Whether the feature level keeps the notes of former causes.
     keeps_causes: bool,
+    /// Whether the feature level records a performance's earlier starts.
+    keeps_starts: bool,
     /// Whether the feature level deletes a moved venue from a stored cursor on.
     bounds_cleanup: bool,
 }
@@ -681,6 +692,7 @@ impl ApplyContext<'_, '_> {
             status: PerformanceStatus::Scheduled,
             cancelled_because: String::new(),
             moved_from_ms: None,
+            earlier_starts_ms: Vec::new(),
             accessibility: offer.accessibility.clone(),
             formats: offer.formats.clone().unwrap_or_default(),
         };
@@ -735,10 +747,17 @@ impl ApplyContext<'_, '_> {
         self.amend_performance(performance)
     }
 
-    fn amend_performance(&mut self, performance: Performance) -> Result<Outcome, ApplyError> {
+    fn amend_performance(&mut self, mut performance: Performance) -> Result<Outcome, ApplyError> {
         let id = performance.id;
         let terms = performance.terms();
-        let from_ms = self.performance(id)?.schedule.starts_at_ms;
+        let before = self.performance(id)?;
+        let from_ms = before.schedule.starts_at_ms;
+        if self.keeps_starts
+            && from_ms != performance.schedule.starts_at_ms
+            && self.sales.may_have_tickets(id)?
+        {
+            record_earlier_start(&mut performance, &before);
+        }
         let keeps_kinds = self.keeps_kinds;
         self.apply_to_ledger(marquee_ledger::Command::AmendPerformance {
             performance: id,
@@ -909,6 +928,18 @@ fn replace_schedule(performance: &mut Performance, schedule: Schedule, has_draft
         performance.moved_from_ms = Some(starts_at_ms);
     }
     performance.schedule = schedule;
+}
+
+/// Records the start that a performance had `before`, whether or not the change counts as a rescheduling.
+fn record_earlier_start(performance: &mut Performance, before: &Performance) {
+    const EARLIER_STARTS_MAX: usize = 100;
+    let starts = &mut performance.earlier_starts_ms;
+    // After an upgrade, `moved_from_ms` can be the only record of a start.
+    for at_ms in before.moved_from_ms.into_iter().chain([before.schedule.starts_at_ms]) {
+        starts.retain(|earlier_ms| *earlier_ms != at_ms);
+        starts.push(at_ms);
+    }
+    starts.drain(..starts.len().saturating_sub(EARLIER_STARTS_MAX));
 }
 
 /// Converts an offer to terms of sale, resolving category and concession keys to indices. Sets no rules.

@@ -6,7 +6,7 @@ mod venue_updates;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use marquee_ledger::catalog::terms::{PerformanceStatus, RefundPolicy};
+use marquee_ledger::catalog::terms::{HallOccupancy, PerformanceStatus, RefundPolicy};
 use marquee_ledger::pricing::{Percent, Tax, TaxRounding};
 use marquee_ledger::{AccountId, EventId, FatalError, HallId, LogPosition, PerformanceId, VenueId};
 use marquee_replication::Level;
@@ -547,6 +547,26 @@ fn external_key_is_unique_per_owner_and_freed_on_delete() {
         Ok(Outcome::Deleted)
     );
     assert!(bench.apply_command(OWNER, create(&["a"])).is_ok());
+}
+
+#[test]
+fn every_earlier_start_is_recorded() {
+    let (mut bench, _, _, _, performance) = oakland_fixture();
+    let start_ms = |hours| schedule_in_hours(hours).starts_at_ms;
+    let mut reschedule = |level, schedule| {
+        bench.level = Level(level);
+        assert!(
+            bench.apply_command(OWNER, Action::Reschedule { performance, version: None, schedule }).is_ok()
+        );
+        let catalog = bench.copy.read();
+        catalog.performance(performance).unwrap().earlier_starts_ms.clone()
+    };
+    assert!(reschedule(22, schedule_in_hours(21)).is_empty());
+    assert_eq!(reschedule(23, schedule_in_hours(22)), [20, 21].map(start_ms));
+    // Without `moved`, the change is no rescheduling.
+    let occupancy =
+        Some(HallOccupancy { until_ms: start_ms(24), is_shared: true, ends_sale: true, moved: None });
+    assert_eq!(reschedule(23, Schedule { occupancy, ..schedule_in_hours(23) }), [20, 21, 22].map(start_ms));
 }
 
 #[test]

@@ -28,6 +28,9 @@ async fn every_exported_code_admits_its_ticket_and_the_first_is_on_the_pdf() {
     assert!(Box::pin(changes::correct_buyer(&theater, basket, 0)).await.is_ok());
     assert!(Box::pin(changes::refund_item(&theater, basket, 1)).await.is_ok());
     assert!(Box::pin(changes::move_performance(&theater, single, 0)).await.is_ok());
+    let between_reschedulings = single.items[0].tickets[1].code.clone().unwrap();
+    let path = format!("performances/{}/reschedule", single.items[0].performance);
+    theater.seller.post(&path, json!({"starts_at": format!("{}T19:30", theater.next_day())})).await;
     let offered = series.items[2].tickets[0].id;
     let offer = json!({"name": "Grace", "email": "grace@example.com"});
     let token = guest_tokens::encode(theater.order(offered.order()).secret);
@@ -65,7 +68,10 @@ async fn every_exported_code_admits_its_ticket_and_the_first_is_on_the_pdf() {
             }
         }
     }
-    assert_eq!(row_of(&single.items[0].tickets[1])["other_barcodes"], before_rescheduling);
+    assert_eq!(
+        row_of(&single.items[0].tickets[1])["other_barcodes"],
+        format!("{between_reschedulings} {before_rescheduling}")
+    );
     let first = &row_of(&series.items[0].tickets[1])["purchase_number"];
     assert_eq!(row_of(&series.items[1].tickets[1])["purchase_number"], *first);
     assert_ne!(row_of(&series.items[1].tickets[1])["order"], *first);

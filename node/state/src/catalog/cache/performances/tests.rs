@@ -78,6 +78,7 @@ fn store_performance(cache: &CatalogCache, number: u64, seed: u64) {
         status: PerformanceStatus::Scheduled,
         cancelled_because: String::new(),
         moved_from_ms: None,
+        earlier_starts_ms: Vec::new(),
         accessibility: BTreeSet::new(),
         formats: Format::ALL.iter().copied().take(random(seed, "formats", 3) as usize).collect(),
     }));
