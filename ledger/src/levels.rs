@@ -257,6 +257,9 @@ pub const RENEWAL_PAYERS: Level = Level(23);
 /// From this feature level on, canceling a performance notifies the recipients of its payment links.
 pub const RESERVATION_NOTICES: Level = Level(23);
 
+/// From this feature level on, an imported ticket can have an attendee, and an undo removes the names.
+pub const IMPORTED_ATTENDEES: Level = Level(23);
+
 /// From this feature level on, a change of buyer states its [kind](crate::orders::buyer_change::BuyerChangeKind).
 pub const HANDOVERS: Level = Level(23);
 

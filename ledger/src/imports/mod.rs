@@ -116,6 +116,10 @@ pub struct ImportedTicket {
     pub checked_in_at_ms: Option<u64>,
     /// The content of the old barcode, which is compared exactly. May be empty.
     pub barcode: String,
+    /// The [name on the ticket](crate::tickets::attendees), if the row creates it. May be empty.
+    #[stored(since = 23)]
+    #[serde(default)]
+    pub attendee: String,
 }
 
 /// The effect of importing one row.
@@ -287,13 +291,28 @@ impl ImportedOrder {
             contact: ContactInput::default(),
         }
     }
+
+    /// Removes the names from all tickets.
+    pub fn remove_attendees(&mut self) {
+        for ticket in &mut self.tickets {
+            ticket.attendee = String::new();
+        }
+    }
 }
 
 impl ImportedTicket {
     /// Creates a valid ticket that is not checked in.
     #[must_use]
     pub const fn new(place: SeatOrArea, concession: u8, price: i64, barcode: String) -> Self {
-        Self { place, concession, price, is_valid: true, checked_in_at_ms: None, barcode }
+        Self {
+            place,
+            concession,
+            price,
+            is_valid: true,
+            checked_in_at_ms: None,
+            barcode,
+            attendee: String::new(),
+        }
     }
 }
 

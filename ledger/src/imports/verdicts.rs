@@ -137,6 +137,7 @@ impl<R: OfficeRows> ImportTarget<'_, R> {
             || row.price % order.currency.price_step() != 0
             || usize::from(row.concession) >= self.performance.terms.concessions.len()
             || row.barcode.len() > MAX_TEXT_BYTES
+            || row.attendee.len() > MAX_TEXT_BYTES
         {
             return Ok(RowVerdict::Invalid);
         }

@@ -187,15 +187,14 @@ impl LedgerEntry<'_> {
         rows.pack_records::<UndoableOrder>(import.orders_scope(), orders)
     }
 
-    /// Returns the order without its buyer, if that buyer was erased.
+    /// Returns the order without its buyer and attendees, if that buyer was erased.
     fn without_erased_buyer(&self, order: &ImportedOrder) -> Result<Option<ImportedOrder>, FatalError> {
         for (scope, item) in ErasedReference::keys(order.performance, &order.reference, &order.buyer.email) {
             if self.tables.offices.one::<ErasedReference>(scope, item)?.is_some() {
-                return Ok(Some(ImportedOrder {
-                    buyer: Buyer::default(),
-                    has_consent: false,
-                    ..order.clone()
-                }));
+                let mut anonymous =
+                    ImportedOrder { buyer: Buyer::default(), has_consent: false, ..order.clone() };
+                anonymous.remove_attendees();
+                return Ok(Some(anonymous));
             }
         }
         Ok(None)
@@ -301,6 +300,10 @@ impl LedgerEntry<'_> {
         }
         self.tables.performance_orders.insert(&order_key(performance, id), ())?;
         self.save_order(&mut order)?;
+        if rows.iter().any(|row| !row.attendee.is_empty()) {
+            let names: Vec<String> = rows.iter().map(|row| row.attendee.clone()).collect();
+            self.name_new_order(id, &names)?;
+        }
 
         let barcodes = rows.iter().map(|row| row.barcode.clone()).collect();
         self.store_origin(
@@ -387,6 +390,9 @@ impl LedgerEntry<'_> {
         }
         if self.has_customers() {
             self.clear_contact(order.id)?;
+        }
+        if self.level >= levels::IMPORTED_ATTENDEES {
+            self.remove_names(&order, &|_index, _name| true)?;
         }
         self.delete_origin(&order)?;
         self.save_order(&mut order)

@@ -103,6 +103,34 @@ fn a_later_export_cancels_and_checks_in_and_an_older_one_restores_nothing() {
 }
 
 #[test]
+fn attendees_follow_their_tickets_until_an_undo_or_an_erasure() {
+    let mut ledger = open();
+    ledger.level = levels::IMPORTED_ATTENDEES;
+    let mut rows = vec![row(Seat(2), "c"), row(Seat(1), "b"), row(Seat(0), "a")];
+    rows[0].attendee = "Cy".to_owned();
+    rows[2].attendee = "Al".to_owned();
+    let mut named = order("1", rows);
+    named.buyer = fixture::guest_buyer("ada");
+    let names = |ledger: &TestLedger, id| {
+        let attendees = ledger.read(|reader| reader.attendees(id)).unwrap();
+        Vec::from_iter(attendees.named().map(|(index, name)| format!("{index} {name}")))
+    };
+    import(&mut ledger, 1, vec![named.clone()]);
+    let id = ticket(&ledger, "a").unwrap().order();
+    assert_eq!(names(&ledger, id), ["0 Al", "2 Cy"]);
+    ledger.apply_command(Command::Anonymise { orders: vec![id], account: None, erasure: None }).unwrap();
+    let mut other = order("2", vec![row(Seat(3), "d")]);
+    other.tickets[0].attendee = "Di".to_owned();
+    import(&mut ledger, 1, vec![other]);
+    let id = ticket(&ledger, "d").unwrap().order();
+    assert_eq!(names(&ledger, id), ["0 Di"]);
+    undo(&mut ledger);
+    assert!(names(&ledger, id).is_empty());
+    assert_eq!(import(&mut ledger, 2, vec![named]), [Imported; 3]);
+    assert!(names(&ledger, ticket(&ledger, "a").unwrap().order()).is_empty());
+}
+
+#[test]
 fn an_import_does_not_restore_an_erased_buyer() {
     let mut ledger = open();
     ledger.level = marquee_schema::Level(20);

@@ -55,6 +55,19 @@ async fn tickets_lose_a_buyer_whose_name_and_one_detail_match() {
     }
     let kept = ["005", "006", "007"].map(|barcode| order_of(&show, barcode).buyer.name);
     assert_eq!(kept, ["Ada King", "Cy King", "Ada King"]);
+
+    // The attendees go with an erased buyer, and stay in other orders unless they only repeat the buyer.
+    let file = "order,barcode,seat,price,status,name,email,attendee\n\
+        8,008,B3,9,paid,Ada King,ada@example.com,Al King\n\
+        9,009,B4,9,paid,Bo Roth,bo@example.com,Di Roth\n\
+        10,010,B5,9,paid,Bo Roth,bo@example.com,Bo Roth\n";
+    upload(&show, "", file).await;
+    let attendee = |barcode| {
+        let id = order_of(&show, barcode).id;
+        let attendees = show.house.app.replica.snapshot().unwrap().ledger().unwrap().attendees(id).unwrap();
+        attendees.get(0).unwrap_or_default().to_owned()
+    };
+    assert_eq!(["008", "009", "010"].map(attendee), ["", "Di Roth", ""]);
     show.close().await;
 }
 

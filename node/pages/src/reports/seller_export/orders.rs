@@ -18,7 +18,7 @@ use crate::back_office::spreadsheet::{Cell, Row};
 use crate::reports::csv_exports::{RowUnit, build_rows, order_table};
 use crate::reports::order_reader::{ExportedOrder, load_details};
 
-/// The importer reads the columns up to `barcode`.
+/// The importer reads the columns up to `barcode`, and `attendee`.
 const TICKET_COLUMNS: &[&str] = &[
     "order",
     "order_date",

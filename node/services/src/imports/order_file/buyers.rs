@@ -1,6 +1,8 @@
-//! Reads a row's buyer.
+//! Reads a row's buyer and attendee.
 
 use marquee_ledger::customers::contact::ContactInput;
+use marquee_ledger::customers::is_same_text;
+use marquee_ledger::imports::ImportedOrder;
 use marquee_ledger::orders::order::Buyer;
 use marquee_state::accounts::EmailAddress;
 
@@ -11,20 +13,16 @@ use crate::sales::input::{NAME_CHARS_MAX, validate_line};
 
 /// A file gets no further notes about single cells once it has this many notes.
 const NOTES_MAX: usize = 1_000;
+const NAME_FIELDS: [Field; 3] = [Field::Name, Field::FirstName, Field::LastName];
+const ATTENDEE_FIELDS: [Field; 3] = [Field::Attendee, Field::AttendeeFirstName, Field::AttendeeLastName];
 
 impl OrderFile {
     /// The name and the e-mail address may both be empty.
     pub(super) fn read_buyer(&mut self, row: &Row<'_>) -> Result<Buyer, CellError> {
-        let name = match [Field::Name, Field::FirstName, Field::LastName].map(|field| row.get(field)) {
-            _attendee if !row.get(Field::BillingName).is_empty() => row.get(Field::BillingName).to_owned(),
-            ["", first, last] => format!("{first} {last}"),
-            // Beside a column of first names, "Name" often means the last name.
-            [last, first, ""] if !last.contains(first) => format!("{first} {last}"),
-            [full, _first, _last] => full.to_owned(),
+        let name = match row.get(Field::BillingName) {
+            "" => read_name(row, NAME_FIELDS)?,
+            billing => validate_name(billing, Field::Name)?,
         };
-        let name = name.lines().map(str::trim).collect::<Vec<_>>().join(" ");
-        let name =
-            validate_line(&name, "", NAME_CHARS_MAX).map_err(|problem| (Field::Name, problem.message()))?;
         Ok(Buyer { email: self.read_email(row)?, name, ..Buyer::default() })
     }
 
@@ -65,6 +63,37 @@ impl OrderFile {
             );
         }
     }
+}
+
+/// Returns the name on a row's tickets, which may be empty. A file without attendee columns often has it in the columns
+/// of the buyer's name, beside a billing name or in an order's further rows.
+pub(super) fn read_attendee(row: &Row<'_>) -> Result<String, CellError> {
+    let has_columns = ATTENDEE_FIELDS.into_iter().any(|field| row.has(field));
+    read_name(row, if has_columns { ATTENDEE_FIELDS } else { NAME_FIELDS })
+}
+
+/// Removes an order's attendees if they only repeat the buyer, whose name a ticket shows anyway.
+pub(super) fn remove_repeated_attendees(order: &mut ImportedOrder) {
+    let is_buyer = |name: &str| name.is_empty() || is_same_text(name, &order.buyer.name);
+    if order.tickets.iter().all(|ticket| is_buyer(&ticket.attendee)) {
+        order.remove_attendees();
+    }
+}
+
+/// `fields` are those of the full, the first and the last name.
+fn read_name(row: &Row<'_>, fields: [Field; 3]) -> Result<String, CellError> {
+    let name = match fields.map(|field| row.get(field)) {
+        ["", first, last] => format!("{first} {last}"),
+        // Beside a column of first names, "Name" often means the last name.
+        [last, first, ""] if !last.contains(first) => format!("{first} {last}"),
+        [full, _first, _last] => full.to_owned(),
+    };
+    validate_name(&name, fields[0])
+}
+
+fn validate_name(name: &str, field: Field) -> Result<String, CellError> {
+    let name = name.lines().map(str::trim).collect::<Vec<_>>().join(" ");
+    validate_line(&name, "", NAME_CHARS_MAX).map_err(|problem| (field, problem.message()))
 }
 
 /// Returns the cells of a sample row.

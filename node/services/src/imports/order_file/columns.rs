@@ -62,6 +62,9 @@ fields! {
     BillingName "billing_name" "billingname invoiceaddressname rechnungsadressename",
     FirstName "first_name" "buyerfirstname firstname attendeefirstname vorname nombre",
     LastName "last_name" "buyerlastname buyersurname lastname surname attendeelastname attendeesurname nachname apellidos",
+    Attendee "attendee" "attendee attendeename ticketholder nameonticket nameteilnehmerin nombredelasistente",
+    AttendeeFirstName "attendee_first_name" "attendeefirstname attendeenamegivenname prenomparticipant",
+    AttendeeLastName "attendee_last_name" "attendeelastname attendeesurname attendeenamefamilyname nomparticipant",
     Consent "consent" "consent marketingconsent newsletter einwilligung consentimiento",
     Phone "phone" "phone phonenumber phoneno telephone telephonenumber tel phone1 primaryphone homephone dayphone \
         daytimephone cellphone cell mobile mobilephone mobilenumber eveningphone workphone businessphone phone2 phone3 \
@@ -222,7 +225,11 @@ const EXPORTS: [Export<Field>; 3] = [
     Export {
         name: "Eventbrite",
         signature: ["attendeestatus purchasercountry seatinglocation1", "tickettype"],
-        aliases: &[(Field::OrderStatus, "orderstatus ordertype")],
+        aliases: &[
+            (Field::OrderStatus, "orderstatus ordertype"),
+            (Field::AttendeeFirstName, "attendeefirstname firstname"),
+            (Field::AttendeeLastName, "attendeelastname attendeesurname lastname surname"),
+        ],
         lists_valid_tickets: false,
     },
 ];

@@ -12,13 +12,13 @@ use marquee_ledger::customers::contact::ContactInput;
 use marquee_ledger::customers::is_same_text;
 use marquee_ledger::imports::{ImportedOrder, ImportedTicket, MAX_BATCH_TICKETS};
 use marquee_ledger::orders::order::Buyer;
-use marquee_ledger::{HallId, PerformanceId};
+use marquee_ledger::{HallId, PerformanceId, levels};
 use marquee_state::catalog::entity::Performance;
 use marquee_state::catalog::seat_map::SeatMap;
 use marquee_state::keys::random_bytes;
 use marquee_state::quoted::QuotedText;
 
-use super::buyers::describe_buyer;
+use super::buyers::{describe_buyer, read_attendee, remove_repeated_attendees};
 use super::columns::Field;
 use super::decisions::{RowDecider, RowTarget};
 use super::mapping::{Omission, require};
@@ -89,6 +89,15 @@ impl<'a> OrderBuilder<'a> {
             self.file.add_note(line, Field::Performance.name(), detail.to_owned());
         }
         self.decider.list.finish(&mut self.file, table.header_line());
+        let can_store_attendees = self.replica.feature_level() >= levels::IMPORTED_ATTENDEES;
+        for (order, _lines) in &mut self.orders {
+            remove_repeated_attendees(order);
+            if !can_store_attendees && order.tickets.iter().any(|ticket| !ticket.attendee.is_empty()) {
+                order.remove_attendees();
+                let detail = "the names on tickets are not imported until all nodes are upgraded";
+                self.file.note_once(table.header_line(), Field::Attendee, detail);
+            }
+        }
         self.file.orders =
             self.orders.into_iter().map(|(order, lines)| FileOrder::new(order, &lines)).collect();
         self.file
@@ -171,10 +180,12 @@ impl<'a> OrderBuilder<'a> {
         let checked_in_at_ms = (status == Status::CheckedIn).then(|| {
             self.past_ms(row.get(Field::CheckedIn), performance).unwrap_or_else(|| self.replica.clock_ms())
         });
+        let attendee = if is_valid { read_attendee(row)? } else { String::new() };
         let tickets = places.into_iter().zip(prices).zip(barcodes).map(|((place, price), barcode)| {
             let mut ticket = ImportedTicket::new(place, target.concession, price, barcode.to_owned());
             ticket.is_valid = is_valid;
             ticket.checked_in_at_ms = checked_in_at_ms;
+            ticket.attendee.clone_from(&attendee);
             ticket
         });
         Ok(tickets.collect())
@@ -204,6 +215,9 @@ impl<'a> OrderBuilder<'a> {
             (Field::Price, prices.collect::<Vec<_>>().join(" + ")),
             (Field::CheckedIn, tickets[0].checked_in_at_ms.map_or("", |_at_ms| "✓").to_owned()),
         ];
+        if !is_same_text(&tickets[0].attendee, &order.buyer.name) {
+            cells.push((Field::Attendee, tickets[0].attendee.clone()));
+        }
         cells.extend(describe_buyer(&order.buyer, &order.contact));
         self.file.add_sample(line, cells);
     }

@@ -6,6 +6,7 @@ use marquee_formats::import::EncodingHints;
 use marquee_ledger::command::SeatOrArea::{self, Area, Seat};
 use marquee_state::catalog::example::small_map;
 
+use super::buyers::read_attendee;
 use super::seats::SeatFinder;
 use super::table::Row;
 use super::values::Status::{self, CheckedIn, Paid, Void};
@@ -93,6 +94,29 @@ fn eventbrite_attendees_need_a_paid_order() {
          3,Not Attending,Free Order\n4,Attending,Unpaid\n5,Attending,Partially Refunded\n",
     );
     assert_eq!(statuses(&table), [Some(Paid), Some(CheckedIn), Some(Void), None, Some(Paid)]);
+}
+
+#[test]
+fn the_attendee_is_read_beside_the_buyer() {
+    for (header, cells, buyer, attendee) in [
+        ("Attendee name,Invoice address name", "Ben Roth,Ada King", "Ada King", "Ben Roth"),
+        ("Attendee name,Invoice address name", "Ben Roth,", "Ben Roth", "Ben Roth"),
+        ("name,attendee", "Ada King,Ben Roth", "Ada King", "Ben Roth"),
+        ("name,attendee", "Ada King,", "Ada King", ""),
+        ("name,billing_name", "Ben Roth,Acme", "Acme", "Ben Roth"),
+        ("Buyer,Attendee first name,Attendee last name", "Ada King,Ben,Roth", "Ada King", "Ben Roth"),
+        (
+            "Attendee Status,Ticket Type,First Name,Last Name,Buyer First Name,Buyer Last Name",
+            "Attending,Adult,Ben,Roth,Ada,King",
+            "Ada King",
+            "Ben Roth",
+        ),
+    ] {
+        let table = open(format!("order,price,{header}\n1,9,{cells}\n"));
+        let row = table.rows().next().unwrap();
+        assert_eq!(OrderFile::default().read_buyer(&row).unwrap().name, buyer, "{header}");
+        assert_eq!(read_attendee(&row).unwrap(), attendee, "{header}");
+    }
 }
 
 #[test]

@@ -94,6 +94,7 @@ impl FileOrder {
             order.buyer = Buyer::default();
             order.contact = ContactInput::default();
             order.has_consent = false;
+            order.remove_attendees();
             self.has_erased_buyer = true;
         }
     }
