@@ -207,8 +207,8 @@ impl LedgerEntry<'_> {
     /// # Errors
     /// Fails on a storage error.
     pub fn may_have_tickets(&self, performance: PerformanceId) -> Result<bool, FatalError> {
-        let first = tables::order_key(performance, OrderId(0));
-        let last = tables::order_key(performance, OrderId(u128::MAX));
+        let first = order_key(performance, OrderId(0));
+        let last = order_key(performance, OrderId(u128::MAX));
         let has_orders = self.tables.performance_orders.range::<&PairKey>(&first..=&last)?.next().is_some();
         Ok(has_orders
             || self.is_allotted(performance)?

@@ -747,17 +747,10 @@ impl ApplyContext<'_, '_> {
         self.amend_performance(performance)
     }
 
-    fn amend_performance(&mut self, mut performance: Performance) -> Result<Outcome, ApplyError> {
+    fn amend_performance(&mut self, performance: Performance) -> Result<Outcome, ApplyError> {
         let id = performance.id;
         let terms = performance.terms();
-        let before = self.performance(id)?;
-        let from_ms = before.schedule.starts_at_ms;
-        if self.keeps_starts
-            && from_ms != performance.schedule.starts_at_ms
-            && self.sales.may_have_tickets(id)?
-        {
-            record_earlier_start(&mut performance, &before);
-        }
+        let from_ms = self.performance(id)?.schedule.starts_at_ms;
         let keeps_kinds = self.keeps_kinds;
         self.apply_to_ledger(marquee_ledger::Command::AmendPerformance {
             performance: id,
@@ -830,6 +823,13 @@ impl ApplyContext<'_, '_> {
     }
 
     fn put_performance(&mut self, mut performance: Performance) -> Result<Outcome, ApplyError> {
+        if self.keeps_starts
+            && let Some(before) = self.tables.performances.get::<Performance>(performance.id.0)?
+            && before.schedule.starts_at_ms != performance.schedule.starts_at_ms
+            && self.sales.may_have_tickets(performance.id)?
+        {
+            record_earlier_start(&mut performance, &before);
+        }
         let outcome = self.bump_version(&mut performance.stamp);
         self.tables.performances.put(performance.id.0, &performance)?;
         self.changes.push(Change::Performance(Arc::new(performance)));
