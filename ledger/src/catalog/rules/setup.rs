@@ -207,10 +207,7 @@ impl LedgerEntry<'_> {
     /// # Errors
     /// Fails on a storage error.
     pub fn may_have_tickets(&self, performance: PerformanceId) -> Result<bool, FatalError> {
-        let first = order_key(performance, OrderId(0));
-        let last = order_key(performance, OrderId(u128::MAX));
-        let has_orders = self.tables.performance_orders.range::<&PairKey>(&first..=&last)?.next().is_some();
-        Ok(has_orders
+        Ok(self.has_orders(performance)?
             || self.is_allotted(performance)?
             || !ClaimRecord::read_all(&*self.tables.offices, performance)?.is_empty())
     }
