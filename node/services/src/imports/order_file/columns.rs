@@ -227,6 +227,8 @@ const EXPORTS: [Export<Field>; 3] = [
         signature: ["attendeestatus purchasercountry seatinglocation1", "tickettype"],
         aliases: &[
             (Field::OrderStatus, "orderstatus ordertype"),
+            // "Attendee #" is an id.
+            (Field::Attendee, "attendeename"),
             (Field::AttendeeFirstName, "attendeefirstname firstname"),
             (Field::AttendeeLastName, "attendeelastname attendeesurname lastname surname"),
         ],

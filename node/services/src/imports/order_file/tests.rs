@@ -106,8 +106,8 @@ fn the_attendee_is_read_beside_the_buyer() {
         ("name,billing_name", "Ben Roth,Acme", "Acme", "Ben Roth"),
         ("Buyer,Attendee first name,Attendee last name", "Ada King,Ben,Roth", "Ada King", "Ben Roth"),
         (
-            "Attendee Status,Ticket Type,First Name,Last Name,Buyer First Name,Buyer Last Name",
-            "Attending,Adult,Ben,Roth,Ada,King",
+            "Attendee #,Attendee Status,Ticket Type,First Name,Last Name,Buyer First Name,Buyer Last Name",
+            "4711,Attending,Adult,Ben,Roth,Ada,King",
             "Ada King",
             "Ben Roth",
         ),
