@@ -120,8 +120,8 @@ impl RecurrenceForm {
         }
         let mut first = self.since_midnight(first?);
         let last = self.since_midnight(last?);
-        // An interval such as 5:00 to 9:00 is one morning, not the end of one night and the start of the next day.
-        if first >= DAY && last < DAY {
+        // An interval such as 5:00 to 9:00 or 5:00 to 1:00 begins in the morning of its day, not in the night after it.
+        if first >= DAY && last < first {
             first -= DAY;
         }
         if last < first {
@@ -348,7 +348,7 @@ mod tests {
             ("00:00", "01:00", earlier, "05 00:00, 05 01:00"),
             ("05:00", "07:00", earlier, "04 05:00, 04 06:00, 04 07:00"),
             ("05:00", "07:00", "2026-12-04T06:30", "04 07:00"),
-            ("02:00", "01:00", earlier, "/last_time"),
+            ("05:00", "01:00", "2026-12-04T22:30", "04 23:00, 05 00:00, 05 01:00"),
             ("10:00", "09:00", earlier, "/last_time"),
         ] {
             assert_eq!(expand_interval(&form, first, last, 60, now), expected, "{first} to {last} at {now}");
