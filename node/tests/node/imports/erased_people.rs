@@ -62,12 +62,18 @@ async fn tickets_lose_a_buyer_whose_name_and_one_detail_match() {
         9,009,B4,9,paid,Bo Roth,bo@example.com,Di Roth\n\
         10,010,B5,9,paid,Bo Roth,bo@example.com,Bo Roth\n";
     upload(&show, "", file).await;
+    // An erased person does not return as the attendee of another buyer.
+    let file = "order,barcode,seat,price,status,billing_name,name,email\n\
+        11,011,,9,paid,Acme,Ada King,ada@example.com\n\
+        12,012,,9,paid,Acme,Di Roth,di@example.com\n\
+        12,013,,9,paid,Acme,Ada King,ada@example.com\n";
+    upload(&show, "", file).await;
     let attendee = |barcode| {
         let id = order_of(&show, barcode).id;
         let attendees = show.house.app.replica.snapshot().unwrap().ledger().unwrap().attendees(id).unwrap();
-        attendees.get(0).unwrap_or_default().to_owned()
+        Vec::from_iter(attendees.named().map(|(_index, name)| name)).join(", ")
     };
-    assert_eq!(["008", "009", "010"].map(attendee), ["", "Di Roth", ""]);
+    assert_eq!(["008", "009", "010", "011", "013"].map(attendee), ["", "Di Roth", "", "", "Di Roth"]);
     show.close().await;
 }
 

@@ -28,7 +28,7 @@ use super::seats::{SeatFinder, describe_places};
 use super::table::{Row, Table};
 use super::values::{Status, is_ambiguous_date, parse_past_ms};
 use super::{CellError, OrderFile, ReadOptions};
-use crate::imports::orders::{FileOrder, contradicts};
+use crate::imports::orders::{AttendeeEmails, FileOrder, contradicts};
 
 /// Maximum number of seats in all halls of a file, which bounds the memory for their labels.
 const HALL_SEATS_MAX: usize = 300_000;
@@ -43,7 +43,7 @@ pub(super) struct OrderBuilder<'a> {
     hall_seats: usize,
     seen: BTreeMap<PerformanceId, SeenRows>,
     /// Each order with the line numbers of its tickets.
-    orders: Vec<(Box<ImportedOrder>, Vec<usize>)>,
+    orders: Vec<(Box<ImportedOrder>, Vec<usize>, AttendeeEmails)>,
     file: OrderFile,
 }
 
@@ -90,7 +90,7 @@ impl<'a> OrderBuilder<'a> {
         }
         self.decider.list.finish(&mut self.file, table.header_line());
         let can_store_attendees = self.replica.feature_level() >= levels::IMPORTED_ATTENDEES;
-        for (order, _lines) in &mut self.orders {
+        for (order, ..) in &mut self.orders {
             remove_repeated_attendees(order);
             if !can_store_attendees && order.tickets.iter().any(|ticket| !ticket.attendee.is_empty()) {
                 order.remove_attendees();
@@ -98,8 +98,11 @@ impl<'a> OrderBuilder<'a> {
                 self.file.note_once(table.header_line(), Field::Attendee, detail);
             }
         }
-        self.file.orders =
-            self.orders.into_iter().map(|(order, lines)| FileOrder::new(order, &lines)).collect();
+        self.file.orders = self
+            .orders
+            .into_iter()
+            .map(|(order, lines, emails)| FileOrder::new(order, &lines, emails))
+            .collect();
         self.file
     }
 
@@ -123,14 +126,18 @@ impl<'a> OrderBuilder<'a> {
         let position =
             *seen.orders.entry(reference.trim_start_matches('0').to_owned()).or_insert(orders.len());
         if position == orders.len() {
-            orders.push((Box::new(new_order(&performance, reference)), Vec::new()));
+            orders.push((Box::new(new_order(&performance, reference)), Vec::new(), AttendeeEmails::new()));
         }
-        let (order, lines) = &mut orders[position];
+        let (order, lines, attendee_emails) = &mut orders[position];
         if lines.len() + tickets.len() > MAX_BATCH_TICKETS {
             let detail = format!("has more than {MAX_BATCH_TICKETS} tickets: split it");
             return Err(row.error(Field::Order, &detail).into());
         }
         if let Some(buyer) = buyer {
+            if !buyer.email.is_empty() && !order.buyer.email.is_empty() && buyer.email != order.buyer.email {
+                let positions = lines.len()..lines.len() + tickets.len();
+                attendee_emails.extend(positions.map(|position| (position, buyer.email.clone())));
+            }
             add_buyer(order, buyer, &contact, row, &mut self.file);
         }
         order.placed_at_ms = order.placed_at_ms.or(placed_at_ms);

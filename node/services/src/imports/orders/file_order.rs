@@ -1,5 +1,7 @@
 //! An order of an uploaded file, and the result of each of its rows.
 
+use std::collections::BTreeMap;
+
 use marquee_ledger::customers::contact::ContactInput;
 use marquee_ledger::ids::ImportId;
 use marquee_ledger::imports::{ImportedOrder, RowVerdict};
@@ -8,6 +10,10 @@ use marquee_ledger::{Currency, PerformanceId};
 
 use super::customers::ImportedPerson;
 use crate::privacy::erased_people::ErasedPeople;
+
+/// The e-mail addresses in an order's rows that are not the buyer's, by ticket position. They only identify erased
+/// attendees, and are not imported.
+pub type AttendeeEmails = BTreeMap<usize, String>;
 
 /// The rows of a file that share a performance and a reference.
 ///
@@ -20,6 +26,7 @@ pub struct FileOrder {
     pub(super) reference: Box<str>,
     pub(super) currency: Currency,
     pub(super) rows: Box<[FileRow]>,
+    attendee_emails: AttendeeEmails,
     pub(super) submitted_in: Option<ImportId>,
     pub(super) exceeds_email_quota: bool,
     pub(super) exceeds_allowance: bool,
@@ -38,7 +45,7 @@ pub(super) struct FileRow {
 impl FileOrder {
     /// Wraps an order. `lines` has the line number of each of its tickets.
     #[must_use]
-    pub fn new(order: Box<ImportedOrder>, lines: &[usize]) -> Self {
+    pub fn new(order: Box<ImportedOrder>, lines: &[usize], attendee_emails: AttendeeEmails) -> Self {
         debug_assert_eq!(order.tickets.len(), lines.len());
         let rows = order.tickets.iter().zip(lines).map(|(ticket, &line)| FileRow {
             line,
@@ -52,6 +59,7 @@ impl FileOrder {
             reference: order.reference.as_str().into(),
             currency: order.currency,
             rows,
+            attendee_emails,
             order: Some(order),
             submitted_in: None,
             exceeds_email_quota: false,
@@ -99,8 +107,25 @@ impl FileOrder {
         }
     }
 
+    /// Removes each attendee whose name matches an erased person, together with their row's e-mail address or the
+    /// order's contact details.
+    pub(super) fn remove_erased_attendees(&mut self, erased: &ErasedPeople) {
+        let Some(order) = self.order.as_deref_mut() else { return };
+        for (position, ticket) in order.tickets.iter_mut().enumerate() {
+            if ticket.attendee.is_empty() {
+                continue;
+            }
+            let email = self.attendee_emails.get(&position).unwrap_or(&order.buyer.email).clone();
+            let attendee = Buyer { name: ticket.attendee.clone(), email, ..Buyer::default() };
+            if erased.contains(&attendee, &order.contact, order.placed_at_ms) {
+                ticket.attendee.clear();
+            }
+        }
+    }
+
     pub(super) fn drop_order(&mut self) {
         self.order = None;
+        self.attendee_emails.clear();
     }
 
     pub(super) const fn is_dropped(&self) -> bool {

@@ -26,7 +26,7 @@ use marquee_state::organizations::{Permission, Resource};
 use marquee_state::partition::Partition;
 use tokio::time::Instant;
 
-pub use self::file_order::FileOrder;
+pub use self::file_order::{AttendeeEmails, FileOrder};
 pub use self::history::{OrderImportSummary, list_imports, undo_import};
 pub use self::people::{People, contradicts, join_details};
 pub use self::report::{ImportReport, OrderImportCounts};
@@ -182,6 +182,7 @@ async fn remove_erased_buyers(
     for chunk in orders.chunks_mut(BUYERS_PER_TURN) {
         for entry in chunk {
             entry.remove_erased_buyer(&erased);
+            entry.remove_erased_attendees(&erased);
         }
         tokio::task::yield_now().await;
     }
