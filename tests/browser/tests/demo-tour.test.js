@@ -34,12 +34,12 @@ async function start(step, button = "start") {
   return code;
 }
 
-async function holdBestSeats() {
-  await page.locator("[data-testid=seat-page][data-ready=true]").waitFor();
-  await press("Find the best seats");
-  await page.getByTestId("proposal").waitFor();
-  await page.getByTestId("basket-continue").click();
-  await page.waitForURL("**/checkout/**");
+async function holdBestSeats(tab = page) {
+  await tab.locator("[data-testid=seat-page][data-ready=true]").waitFor();
+  await tab.getByRole("button", { name: "Find the best seats", exact: true }).click();
+  await tab.getByTestId("proposal").waitFor();
+  await tab.getByTestId("basket-continue").click();
+  await tab.waitForURL("**/checkout/**");
 }
 
 /** Sells two seats for cash, and returns the receipt. */
@@ -144,6 +144,13 @@ test("take the cinema offline", async () => {
   const status = () => spawnSync(command, { shell: true, cwd: "/", encoding: "utf8" });
   await eventually("a healthy cluster", async () => status().status === 0);
 
+  const { page: guest, context } = await newPerson(browser, node.url);
+  await guest.goto(await card.getByTestId("shop").getAttribute("href"));
+  await holdBestSeats(guest);
+  await guest.getByLabel("E-mail", { exact: true }).fill("gil@example.com");
+  await guest.getByLabel("Name").fill("Gil Guest");
+  await chooseCard(guest, "card_ok");
+
   await card.getByRole("button", { name: "Watch the cluster as the operator" }).click();
   await page.waitForURL("**/operator/cluster");
   await page.goto("/demo");
@@ -160,6 +167,8 @@ test("take the cinema offline", async () => {
   const organizer = await signedIn(node, "organizer");
   const readBooking = () => organizer("GET", `/v1/bookings/${booking.id}`).catch(() => null);
   assert.equal(await readBooking(), null, "the sale has not left the box office");
+  await guest.getByTestId("pay").click();
+  await guest.getByText("Nothing was charged").waitFor();
 
   const demo = await page.context().newPage();
   await demo.goto("/demo");
@@ -168,6 +177,10 @@ test("take the cinema offline", async () => {
   await demo.close();
   assert.equal((await eventually("the till's sale", readBooking)).status, "booked");
   await eventually("a healthy cluster", async () => status().status === 0);
+  // The checkout returns by itself, unpaid.
+  await guest.getByTestId("pay").waitFor();
+  await eventually("the guest's details", async () => await guest.getByLabel("Name").inputValue() === "Gil Guest");
+  await context.close();
   await page.getByRole("heading", { name: "Box office only" }).waitFor({ state: "detached" });
   await holdBestSeats();
   await pay();

@@ -9,12 +9,13 @@ use axum::http::request::Parts;
 use axum::http::{HeaderMap, header};
 use axum::response::{Html, IntoResponse, Response};
 use marquee_cluster::load::{GaugeGuard, LoadShedder, WorkClass};
+use marquee_ledger::HoldId;
 use marquee_services::problem::{Problem, kinds};
 use marquee_texts::{Locale, Texts};
 
-use crate::App;
 use crate::credentials::cookies;
-use crate::routing::{Route, Shedding, find_route};
+use crate::routing::{Route, RouteMatch, Shedding, find_route};
+use crate::{App, routes};
 
 /// The body of a rejected request is read up to this size, so that its connection stays usable. A new connection
 /// would cost more than the request.
@@ -22,6 +23,8 @@ const DRAINED_BYTES_MAX: usize = 16 << 10;
 
 /// The asset route serves the current file under any hash.
 const STYLE_SHEET_LINK: &str = r#"<link rel="stylesheet" href="/assets/current/site.css">"#;
+/// Returns to the checkout once the venue responds.
+const CHECKOUT_SCRIPT: &str = r#"<script type="module" src="/assets/current/checkout-outage.js"></script>"#;
 
 /// Returns the class of a request that the node must [`reject`].
 pub(crate) fn class_to_shed(load: &LoadShedder, route: Option<&Route>) -> Option<WorkClass> {
@@ -61,12 +64,42 @@ pub(crate) fn page_rejection(problem: Problem, request: &HeaderMap) -> Response 
 
 /// Gives a browser a page for a problem that the dispatcher reports, because no page handler has seen the request.
 pub(crate) fn unreachable_page(problem: Problem, request: &Parts) -> Response {
-    let is_page = find_route(&request.method, request.uri.path()).is_some_and(|found| !found.route.is_api());
-    if is_page && accepts_html(&request.headers) {
-        plain_page(problem, &request.headers, STYLE_SHEET_LINK)
-    } else {
-        problem.into_response()
+    let page = find_route(&request.method, request.uri.path())
+        .filter(|found| !found.route.is_api() && accepts_html(&request.headers));
+    let Some(found) = page else { return problem.into_response() };
+    match checkout_url(found) {
+        Some(url) if problem.status().is_server_error() => {
+            checkout_page(problem, &request.headers, &url, found.is(&routes::PAGE_CHECKOUT_POST))
+        }
+        Some(_) | None => plain_page(problem, &request.headers, STYLE_SHEET_LINK),
     }
+}
+
+/// Returns the relative URL of the checkout that a request belongs to, if any.
+fn checkout_url(found: RouteMatch<'_>) -> Option<String> {
+    if found.is(&routes::PAGE_CHECKOUT) {
+        // The empty URL keeps the query, which can have a payment link's token.
+        return Some(String::new());
+    }
+    let hold: HoldId = found.id?.parse().ok()?;
+    found.route.path.starts_with(routes::PAGE_CHECKOUT.path).then(|| format!("/checkout/{hold}"))
+}
+
+/// Renders a problem as a page that leads back to the checkout at `url`. It never resends the form.
+fn checkout_page(problem: Problem, request: &HeaderMap, url: &str, is_payment: bool) -> Response {
+    let texts = request_texts(request);
+    // Only this problem is reported before the request is forwarded. After any other, an order may exist.
+    let advice = if is_payment && problem.code() == kinds::VENUE_OFFLINE.code {
+        escaped_text(texts, "checkout-outage-not-charged")
+    } else {
+        escaped_text(texts, &format!("problem-{}-words", problem.code()))
+    };
+    let body = format!(
+        "<p>{advice}</p><p data-continues hidden>{}</p><p><a class=\"button\" href=\"{url}\" data-checkout>{}</a></p>",
+        escaped_text(texts, "checkout-outage-continues"),
+        escaped_text(texts, "checkout-outage-return"),
+    );
+    render_page(problem, texts, &[STYLE_SHEET_LINK, CHECKOUT_SCRIPT].concat(), &body)
 }
 
 fn accepts_html(request: &HeaderMap) -> bool {
@@ -76,16 +109,28 @@ fn accepts_html(request: &HeaderMap) -> bool {
 
 /// Renders a problem as a page, with the HTML in `head` added to its head.
 fn plain_page(problem: Problem, request: &HeaderMap, head: &str) -> Response {
-    let texts = Texts::for_locale(Locale::negotiate(request, cookies::get(request, cookies::LANGUAGE)));
-    let escaped = |key: String| texts.t(&key).replace('&', "&amp;").replace('<', "&lt;");
+    let texts = request_texts(request);
+    let advice = escaped_text(texts, &format!("problem-{}-words", problem.code()));
+    render_page(problem, texts, head, &format!("<p>{advice}</p>"))
+}
+
+fn request_texts(request: &HeaderMap) -> Texts {
+    Texts::for_locale(Locale::negotiate(request, cookies::get(request, cookies::LANGUAGE)))
+}
+
+fn escaped_text(texts: Texts, key: &str) -> String {
+    texts.t(key).replace('&', "&amp;").replace('<', "&lt;")
+}
+
+/// `body` is the HTML below the problem's title.
+fn render_page(problem: Problem, texts: Texts, head: &str, body: &str) -> Response {
     let code = problem.code();
-    let title = escaped(format!("problem-{code}"));
-    let advice = escaped(format!("problem-{code}-words"));
+    let title = escaped_text(texts, &format!("problem-{code}"));
     let page = format!(
         "<!doctype html><html lang=\"{}\"><meta charset=\"utf-8\">\
          <meta name=\"viewport\" content=\"width=device-width, initial-scale=1\">\
          <meta name=\"color-scheme\" content=\"light dark\"><title>{title}</title>{head}\
-         <main class=\"narrow stack\" data-code=\"{code}\"><h1>{title}</h1><p>{advice}</p></main></html>",
+         <main class=\"narrow stack\" data-code=\"{code}\"><h1>{title}</h1>{body}</main></html>",
         texts.tag()
     );
     let (mut parts, _document) = problem.into_response().into_parts();
@@ -96,7 +141,6 @@ fn plain_page(problem: Problem, request: &HeaderMap, head: &str) -> Response {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::routes;
 
     #[test]
     fn holds_and_checkouts_are_counted_but_never_rejected_on_arrival() {

@@ -3,7 +3,7 @@
 use marquee_config::Settings;
 use marquee_ledger::accounting::statement::{StatementCommand, StatementItem, StatementItemKind};
 use marquee_ledger::money::Initiator;
-use marquee_ledger::{AllotmentId, Command, Money, OfficeId, PackageId};
+use marquee_ledger::{AllotmentId, Command, HoldId, Money, OfficeId, PackageId};
 use marquee_services::tickets::codes::TicketClaims;
 use serde_json::{Value, json};
 
@@ -235,6 +235,17 @@ async fn venue_with_its_node_down_is_box_office_only_and_its_branch_keeps_sellin
         let page = test_node::send(region.at, test_node::with_json_body(request, "")).await;
         assert!(
             page.status == 503 && pages::body_text(&page).contains("<h1>The venue is offline"),
+            "{page:?}"
+        );
+    }
+    let checkout = format!("/checkout/{}", HoldId(performance.0));
+    for (step, is_payment) in [("", true), ("/changes", false)] {
+        let request = build_request("POST", &format!("{checkout}{step}")).header("accept", "text/html");
+        let page = test_node::send(region.at, test_node::with_json_body(request, "")).await;
+        let text = pages::body_text(&page);
+        assert_eq!(text.contains("Nothing was charged"), is_payment, "{page:?}");
+        assert!(
+            text.contains(&format!("href=\"{checkout}\"")) && text.contains("checkout-outage.js"),
             "{page:?}"
         );
     }
