@@ -133,6 +133,14 @@ impl Replica {
         self.context().query_owner(self.id(), partition, query).await
     }
 
+    /// Like [`query_nearest`](Self::query_nearest), but returns `None` if this node cannot answer alone.
+    pub fn query_local<Q: ReadQuery>(&self, partition: Partition, query: Q) -> Option<Q::Answer> {
+        let local = self.replica_for(partition)?;
+        let state = local.snapshot_owning(query.sold(), query.shards()).ok()?;
+        let answer = query.read(&local, &state).ok()?;
+        Q::is_answer_trusted(&answer, &self.context().views.current(), local.id()).then_some(answer)
+    }
+
     /// Runs a query on this replica, without a read barrier, if its group has `shard`. Otherwise, runs it on the
     /// leader of the group that does.
     ///

@@ -9,8 +9,7 @@ use marquee_http::extract::{Pagination, encode_cursor};
 use marquee_ledger::orders::order::TicketStatus;
 use marquee_ledger::waitlist::EntryStatus;
 use marquee_ledger::{Order, OrderId, PerformanceId};
-use marquee_services::orders::account_lists::{GROUP_TIMEOUT, OrderFilter, OrderPage};
-use marquee_services::orders::lifecycle::OrderWithReceipt;
+use marquee_services::orders::account_lists::{GROUP_TIMEOUT, OrderFilter, OrderPage, OrderSource};
 use marquee_services::orders::purchases::current_total;
 use marquee_services::orders::remote_records::RemoteRecords;
 use marquee_services::problem::Problem;
@@ -48,6 +47,8 @@ struct BookingsPage {
     next: Option<String>,
     /// Whether some bookings could not be read.
     is_partial: bool,
+    /// Whether an upcoming booking was read from the standby of an offline box office.
+    may_be_outdated: bool,
     /// Whether guests can recover their bookings by e-mail.
     sends_mail: bool,
     /// Whether this browser remembers guest bookings or received tickets.
@@ -66,6 +67,7 @@ struct BookingCard {
     /// The total after refunds. Empty unless the card is a purchase.
     total: String,
     starts_at_ms: u64,
+    venue_number: u32,
     /// Whether there is a valid or pending ticket for a performance that is not over.
     is_upcoming: bool,
 }
@@ -83,8 +85,9 @@ pub(crate) async fn list_bookings(
     let mut found = match account {
         Some(account) => {
             let seller = page_context.seller_host().map(|host| host.organization);
+            let source = OrderSource::LeadersOrReplicas(app);
             app.selling
-                .list_account_orders_from(account, seller, OrderFilter::Any, before, PAGE_SIZE, GROUP_TIMEOUT)
+                .list_account_orders_from(account, seller, OrderFilter::Any, before, PAGE_SIZE, source)
                 .await?
         }
         None => OrderPage::default(),
@@ -122,6 +125,7 @@ pub(crate) async fn list_bookings(
         all.into_iter().partition(|card| card.is_upcoming);
     cards.sort_by_key(|card| card.starts_at_ms);
     past.sort_by_key(|card| std::cmp::Reverse(card.starts_at_ms));
+    let may_be_outdated = cards.iter().any(|card| app.is_box_office_only(card.venue_number));
     page_context.render(&BookingsPage {
         frame: page_context.layout(NavItem::Bookings),
         waiting,
@@ -129,6 +133,7 @@ pub(crate) async fn list_bookings(
         past,
         next: found.next.and_then(encode_cursor).map(|cursor| format!("/bookings?cursor={cursor}")),
         is_partial,
+        may_be_outdated,
         sends_mail: app.settings().cluster.mail.is_enabled(),
         can_forget: !ids.is_empty() || !tickets.order_ids().is_empty(),
     })
@@ -142,10 +147,8 @@ async fn load_guest_purchases(
 ) -> Result<(Vec<Vec<Order>>, bool), Problem> {
     let PageContext { app, remembered, .. } = page_context;
     let account = page_context.caller.caller().account_id();
-    let found = app.replica.context().reachable_orders(app.replica.id(), ids, GROUP_TIMEOUT).await;
-    let orders = found.orders.into_iter().filter(|(order, _receipt)| remembered.grants_access(order));
-    let orders = orders.map(|(order, receipt)| OrderWithReceipt { order, receipt }).collect();
-    let mut page = OrderPage { orders, unavailable: found.unavailable, next: None };
+    let mut page = app.selling.read_orders(ids, OrderSource::LeadersOrReplicas(app)).await;
+    page.orders.retain(|stored| remembered.grants_access(&stored.order));
     let mut purchases = Vec::new();
     for purchase in app.selling.whole_purchases(&mut page).await? {
         let is_open =
@@ -164,10 +167,7 @@ async fn load_guest_tickets(
 ) -> (Vec<BookingCard>, bool) {
     let app = &page_context.app;
     let ids = tickets.order_ids();
-    let found = app.replica.context().reachable_orders(app.replica.id(), &ids, GROUP_TIMEOUT).await;
-    let orders =
-        found.orders.into_iter().map(|(order, receipt)| OrderWithReceipt { order, receipt }).collect();
-    let mut page = OrderPage { orders, unavailable: found.unavailable, next: None };
+    let mut page = app.selling.read_orders(&ids, OrderSource::LeadersOrReplicas(app)).await;
     let records = RemoteRecords::for_page(&app.replica, &mut page).await;
     let mut cards = Vec::new();
     for stored in &page.orders {
@@ -207,6 +207,7 @@ impl BookingCard {
             status: StatusBadge { key, name: texts.t(name), kind },
             total: String::new(),
             starts_at_ms: details.performance.schedule.starts_at_ms,
+            venue_number: id.partition(),
             is_upcoming: true,
         })
     }
@@ -237,6 +238,7 @@ impl BookingCard {
             status: order_status_badge(texts, &shown.order),
             total: texts.money(total, shown.order.currency),
             starts_at_ms: shown.performance.performance.schedule.starts_at_ms,
+            venue_number: shown.order.id.partition(),
             is_upcoming: shown.state == ItemState::Valid
                 || (shown.state == ItemState::Unpaid && is_upcoming(page_context, &shown.performance)),
         })
@@ -267,6 +269,7 @@ impl BookingCard {
             status: ticket_status_badge(texts, order, usize::from(index), &door),
             total: String::new(),
             starts_at_ms: details.performance.schedule.starts_at_ms,
+            venue_number: order.id.partition(),
             is_upcoming: ticket.status != TicketStatus::Cancelled && is_upcoming(page_context, details),
         })
     }

@@ -7,7 +7,7 @@ use axum::extract::Path;
 use axum::response::Response;
 use marquee_http::extract::{Id, Query};
 use marquee_ledger::{Order, OrderId};
-use marquee_services::orders::account_lists::OrderFilter;
+use marquee_services::orders::account_lists::{OrderFilter, OrderSource};
 use marquee_services::orders::after_sales;
 use marquee_services::problem::{Problem, kinds};
 use marquee_services::search::help::{HelpArticle, TranslatedParagraph, VENUES_PATH, search_articles};
@@ -193,7 +193,7 @@ async fn load_upcoming_bookings(page_context: &PageContext) -> Option<(Vec<Booki
         OrderFilter::Bought,
         None,
         BOOKINGS_FETCHED,
-        VENUE_TIMEOUT,
+        OrderSource::Leaders(VENUE_TIMEOUT),
     );
     match tokio::time::timeout(BOOKINGS_TIMEOUT, asked).await {
         Ok(Ok(page)) => {

@@ -4,6 +4,7 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
+use marquee_cluster::queries::stored_orders::OrdersByIdQuery;
 use marquee_cluster::replica::Failure;
 use marquee_compile_once::compile_once;
 use marquee_ledger::{AccountId, Order, OrderId, OrganizationId};
@@ -12,6 +13,7 @@ use marquee_state::organizations::Resource;
 use marquee_state::partition::Partition;
 
 use super::lifecycle::OrderWithReceipt;
+use crate::NodeServices;
 use crate::sales::SalesService;
 use crate::transfers::offers::tickets_transferred_to;
 
@@ -42,6 +44,15 @@ impl OrderFilter {
             Self::Any => is_bought || is_received,
         }
     }
+}
+
+/// Where a list reads its orders.
+#[derive(Clone, Copy)]
+pub enum OrderSource<'n> {
+    /// Only the venues' leaders, which must respond within this time.
+    Leaders(Duration),
+    /// If a leader does not respond, this node's replica, which may be behind. A booking's page does the same.
+    LeadersOrReplicas(&'n dyn NodeServices),
 }
 
 /// A page of an account's orders, newest first.
@@ -88,25 +99,11 @@ impl SalesService {
         before: Option<OrderId>,
         limit: usize,
     ) -> Result<OrderPage, Failure> {
-        self.list_account_orders_within(account, filter, before, limit, GROUP_TIMEOUT).await
+        let source = OrderSource::Leaders(GROUP_TIMEOUT);
+        self.list_account_orders_from(account, None, filter, before, limit, source).await
     }
 
-    /// Like [`list_account_orders`](Self::list_account_orders), but waits `group_timeout` for each group.
-    ///
-    /// # Errors
-    /// If the account's own group does not respond.
-    pub(crate) async fn list_account_orders_within(
-        &self,
-        account: AccountId,
-        filter: OrderFilter,
-        before: Option<OrderId>,
-        limit: usize,
-        group_timeout: Duration,
-    ) -> Result<OrderPage, Failure> {
-        self.list_account_orders_from(account, None, filter, before, limit, group_timeout).await
-    }
-
-    /// Like `list_account_orders_within`, optionally for one seller.
+    /// Like [`list_account_orders`](Self::list_account_orders), optionally for one seller.
     ///
     /// # Errors
     /// If the account's own group does not respond.
@@ -118,14 +115,13 @@ impl SalesService {
         filter: OrderFilter,
         mut before: Option<OrderId>,
         limit: usize,
-        group_timeout: Duration,
+        source: OrderSource<'_>,
     ) -> Result<OrderPage, Failure> {
         if before.is_none() {
             self.link_guest_orders(account).await;
         }
         let context = self.0.replica.context();
         let here = self.0.replica.id();
-        let group_of = |id: OrderId| context.owning_group(Partition::Venue(id.partition()), here);
         let seller_of =
             |order: &Order| Resource::sale(order).organization(&self.0.replica.catalog_cache().read());
         // Read one extra order to find out whether there is another page.
@@ -136,22 +132,60 @@ impl SalesService {
             let ids = context.account_order_ids(here, account, before, batch_size).await?;
             before = ids.last().copied();
             let is_end = ids.len() < batch_size;
-            // Wait for a silent group only once.
-            let (skipped, asked): (Vec<OrderId>, Vec<OrderId>) =
-                ids.into_iter().partition(|id| silent.contains(&group_of(*id)));
-            let found = context.reachable_orders(here, &asked, group_timeout).await;
-            silent.extend(found.unavailable.iter().map(|id| group_of(*id)));
-            page.unavailable.extend(skipped.into_iter().chain(found.unavailable));
-            for (order, receipt) in found.orders {
-                if filter.accepts(&order, account) && (seller.is_none() || seller_of(&order) == seller) {
-                    page.orders.push(OrderWithReceipt { order, receipt });
-                }
-            }
+            let found = self.read_orders_skipping(&ids, source, &mut silent).await;
+            page.unavailable.extend(found.unavailable);
+            page.orders.extend(found.orders.into_iter().filter(|OrderWithReceipt { order, .. }| {
+                filter.accepts(order, account) && (seller.is_none() || seller_of(order) == seller)
+            }));
             if is_end || page.orders.len() + page.unavailable.len() > limit {
                 page.truncate(limit);
                 return Ok(page);
             }
         }
+    }
+
+    /// Reads orders of any venues as one page.
+    #[compile_once]
+    pub async fn read_orders(&self, ids: &[OrderId], source: OrderSource<'_>) -> OrderPage {
+        self.read_orders_skipping(ids, source, &mut BTreeSet::new()).await
+    }
+
+    /// Does not wait for the `silent` groups again, and adds those that do not respond.
+    async fn read_orders_skipping(
+        &self,
+        ids: &[OrderId],
+        source: OrderSource<'_>,
+        silent: &mut BTreeSet<GroupId>,
+    ) -> OrderPage {
+        let replica = &self.0.replica;
+        let context = replica.context();
+        let venue_of = |id: &OrderId| Partition::Venue(id.partition());
+        let group_of = |id: &OrderId| context.owning_group(venue_of(id), replica.id());
+        let wait = match source {
+            OrderSource::Leaders(wait) => wait,
+            OrderSource::LeadersOrReplicas(node) => {
+                silent.extend(ids.iter().filter(|id| node.is_box_office_only(id.partition())).map(group_of));
+                GROUP_TIMEOUT
+            }
+        };
+        let (mut unavailable, asked): (Vec<OrderId>, Vec<OrderId>) =
+            ids.iter().copied().partition(|id| silent.contains(&group_of(id)));
+        let found = context.reachable_orders(replica.id(), &asked, wait).await;
+        silent.extend(found.unavailable.iter().map(group_of));
+        unavailable.extend(found.unavailable);
+        let mut orders = found.orders;
+        if matches!(source, OrderSource::LeadersOrReplicas(_)) {
+            // An order that the replica lacks stays unavailable, because the leader may have it.
+            unavailable.retain(|id| {
+                let copy = replica.query_local(venue_of(id), OrdersByIdQuery(vec![*id])).unwrap_or_default();
+                let is_missing = copy.is_empty();
+                orders.extend(copy);
+                is_missing
+            });
+            orders.sort_by_key(|(order, _receipt)| std::cmp::Reverse(order.id));
+        }
+        let orders = orders.into_iter().map(|(order, receipt)| OrderWithReceipt { order, receipt }).collect();
+        OrderPage { orders, unavailable, next: None }
     }
 }
 

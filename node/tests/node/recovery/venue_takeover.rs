@@ -621,7 +621,7 @@ async fn crashing_and_competing_coordinators_take_over_a_venue_once() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn offline_box_office_hides_only_its_own_bookings_and_a_move_to_it_hangs_no_request() {
+async fn offline_box_office_affects_only_its_own_bookings_and_a_move_to_it_hangs_no_request() {
     let mut fair = BoxOfficeCluster::open().await;
     let in_town = fair.trio.put_on_sale_in(1, 2).await;
     let town = &mut fair.trio.town;
@@ -643,18 +643,28 @@ async fn offline_box_office_hides_only_its_own_bookings_and_a_move_to_it_hangs_n
     };
     with_timeout("both bookings are listed", indexed).await;
 
+    fair.wait_until_replicated().await;
+    let town = &mut fair.trio.town;
     town.stop(BOX_OFFICE_NODE).await;
     let listed = town.send(1, "GET", path, &Value::Null).await.json();
     assert_eq!((&listed["items"][0]["id"], &listed["unavailable"]), (&orders[1], &json!([orders[0]])));
     let export = town.send(1, "GET", "/v1/accounts/me/export", &Value::Null).await.json();
     assert_eq!(export["bookings"][0]["id"], orders[1]);
     assert_eq!(export["unavailable_bookings"], json!([orders[0]]));
-    for path in ["/bookings", "/conversations/new"] {
+    let open = async |path: &str| {
         let cookie = format!("marquee_access={}", town.operator_token());
         let request = build_request("GET", path).header("cookie", cookie).body(Full::default()).unwrap();
         let page = with_timeout("a page", send(town.address(1), request)).await;
-        assert!(String::from_utf8_lossy(&page.body).contains("bookings-unavailable"), "{path}: {page:?}");
+        String::from_utf8_lossy(&page.body).into_owned()
+    };
+    assert!(open("/conversations/new").await.contains("bookings-unavailable"));
+    let venue = fair.on_sale.venue.partition();
+    town.wait_until("the box office is offline", 1, |app| app.is_box_office_only(venue)).await;
+    let page = open("/bookings").await;
+    for order in &orders {
+        assert!(page.contains(&format!("/bookings/{}", order.as_str().unwrap())), "{page}");
     }
+    assert!(page.contains("bookings-outdated") && !page.contains("bookings-unavailable"), "{page}");
     assert_stuck_move_fails_requests(&fair.trio, &in_town, BOX_OFFICE_NODE).await;
     fair.trio.close().await;
 }

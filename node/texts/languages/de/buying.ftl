@@ -122,6 +122,7 @@ area = Bereich
 no-bookings-yet = Noch keine Buchungen
 no-bookings-hint = Wenn Sie Tickets kaufen, stehen sie hier.
 bookings-unavailable = Einige Ihrer Buchungen können gerade nicht angezeigt werden, weil ihr Veranstaltungsort nicht erreichbar ist. Sie bleiben bestehen. Bitte versuchen Sie es später noch einmal.
+bookings-outdated = Ein Veranstaltungsort ist gerade offline. Die neuesten Änderungen an Ihren Buchungen dort können deshalb fehlen.
 older-bookings = Ältere Buchungen
 sign-in-for-bookings = Melden Sie sich an, um Ihre Buchungen zu sehen
 guest-bookings-hint = Haben Sie als Gast gekauft? Ihre Buchung steht unter der Adresse, die Sie nach dem Bezahlen gesehen haben, und im Verlauf dieses Browsers.

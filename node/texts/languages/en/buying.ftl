@@ -129,6 +129,7 @@ area = Area
 no-bookings-yet = No bookings yet
 no-bookings-hint = Tickets you buy will appear here.
 bookings-unavailable = Some of your bookings cannot be shown right now because their venue is offline. They are not affected. Please try again later.
+bookings-outdated = A venue is offline right now, so the latest changes to your bookings there may be missing.
 older-bookings = Older bookings
 sign-in-for-bookings = Sign in to see your bookings
 guest-bookings-hint = Booked as a guest? Use the link you were shown after paying, or look in this browser’s history.

@@ -122,6 +122,7 @@ area = Zona
 no-bookings-yet = Aún no hay reservas
 no-bookings-hint = Cuando compre entradas, aparecerán aquí.
 bookings-unavailable = Algunas de sus reservas no se pueden mostrar ahora porque su recinto está sin conexión. No se ven afectadas. Vuelva a intentarlo más tarde.
+bookings-outdated = Un recinto está sin conexión, así que pueden faltar los últimos cambios de sus reservas en él.
 older-bookings = Reservas anteriores
 sign-in-for-bookings = Inicie sesión para ver sus reservas
 guest-bookings-hint = ¿Compró como invitado? Su reserva está en la dirección que vio después de pagar y en el historial de este navegador.

@@ -117,6 +117,7 @@ area = Zone
 no-bookings-yet = Aucune réservation pour l’instant
 no-bookings-hint = Les billets que vous achetez apparaîtront ici.
 bookings-unavailable = Certaines de vos réservations ne peuvent pas être affichées, car leur lieu est hors ligne. Elles restent valables. Veuillez réessayer plus tard.
+bookings-outdated = Un lieu est hors ligne pour le moment. Les dernières modifications de vos réservations dans ce lieu peuvent donc manquer.
 older-bookings = Réservations plus anciennes
 sign-in-for-bookings = Connectez-vous pour voir vos réservations
 guest-bookings-hint = Vous avez réservé sans compte ? Utilisez le lien affiché après le paiement, ou cherchez dans l’historique de ce navigateur.

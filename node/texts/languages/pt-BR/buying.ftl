@@ -117,6 +117,7 @@ area = Área
 no-bookings-yet = Nenhum pedido ainda
 no-bookings-hint = Os ingressos que você comprar aparecerão aqui.
 bookings-unavailable = Alguns dos seus pedidos não podem ser mostrados agora porque o local está sem conexão. Eles não foram afetados. Tente novamente mais tarde.
+bookings-outdated = Um local está sem conexão no momento, então as alterações mais recentes dos seus pedidos nele podem não aparecer.
 older-bookings = Pedidos mais antigos
 sign-in-for-bookings = Entre para ver seus pedidos
 guest-bookings-hint = Comprou sem conta? Use o link mostrado após o pagamento ou procure no histórico deste navegador.
