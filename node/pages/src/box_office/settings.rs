@@ -45,6 +45,8 @@ pub(crate) struct StaffLinks {
     /// The URL of the venue's box office node, or empty if the links stay in the shop.
     pub(crate) base_url: String,
     pub(crate) sells_offline: bool,
+    /// Whether the box office node owns the venue and is unreachable, which stops online sales.
+    pub(crate) is_disconnected: bool,
 }
 
 impl StaffLinks {
@@ -54,6 +56,7 @@ impl StaffLinks {
             office,
             base_url: app.staff_url(office).unwrap_or_default(),
             sells_offline: app.offline_node(office).is_some(),
+            is_disconnected: app.is_box_office_only(venue.partition()),
         }
     }
 

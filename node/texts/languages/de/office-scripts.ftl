@@ -3,6 +3,7 @@ office-needs-script = Diese Seite braucht JavaScript.
 office-to-till = Zur Kasse
 office-to-door = Zum Scanner
 office-sells-offline = Verkauft auch offline
+office-disconnected = Offline: kein Onlineverkauf
 office-needs-internet = Braucht Internet
 office-closed-offline = Dieser Computer verkauft nur offline, wenn die Kasse vor dem Ausfall des Internets geöffnet war.
 office-account-needs-internet = Die Anmeldung mit einem Konto braucht Internet. Name und Passwort einer Kassenkraft funktionieren auch offline.

@@ -5,6 +5,7 @@ office-needs-script = This page needs JavaScript.
 office-to-till = Go to the till
 office-to-door = Go to the scanner
 office-sells-offline = Sells offline
+office-disconnected = Offline: no online sales
 office-needs-internet = Needs the internet
 office-closed-offline = This computer sells offline only if the box office was open before the internet failed.
 office-account-needs-internet = Signing in with an account needs the internet. A clerk's name and password also work offline.

@@ -3,6 +3,7 @@ office-needs-script = Esta página necesita JavaScript.
 office-to-till = Ir a la caja
 office-to-door = Ir al lector
 office-sells-offline = Vende sin conexión
+office-disconnected = Sin conexión: sin venta en línea
 office-needs-internet = Necesita internet
 office-closed-offline = Este ordenador solo vende sin conexión si la taquilla estaba abierta antes de que fallara internet.
 office-account-needs-internet = Iniciar sesión con una cuenta requiere internet. El nombre y la contraseña de taquilla también funcionan sin conexión.
