@@ -2,9 +2,9 @@
 
 pub mod admission;
 pub mod assignments;
+pub(crate) mod budgets;
 pub mod certificates;
 pub mod confinement;
-pub(crate) mod email_budget;
 pub mod erased_people;
 pub mod reenrollment;
 pub mod venue_secrets;

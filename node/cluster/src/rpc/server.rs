@@ -6,6 +6,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use marquee_replication::NodeId;
 use marquee_replication::transport::{Dispatcher, DuplexStream, TrafficKind, Transport, TransportError};
+use marquee_state::catalog::CatalogCache;
 use marquee_state::directory::SharedDirectoryView;
 use tokio::sync::Semaphore;
 
@@ -13,7 +14,7 @@ use super as rpc;
 use super::leader_client::{LocalHandler, RpcResponse};
 use super::{Envelope, Reply};
 use crate::box_office::admission;
-use crate::box_office::email_budget::EmailBudgets;
+use crate::box_office::budgets::Budgets;
 use crate::replica::Failure;
 use crate::rpc::read_witness;
 use crate::rpc::read_witness::ReadWitness;
@@ -28,7 +29,7 @@ type RequestFilter = dyn Fn(NodeId, Envelope) -> Result<Envelope, Rejection> + S
 
 enum Rejection {
     NotPermitted,
-    TooManyEmails,
+    OverBudget,
 }
 
 /// Serves all requests unfiltered. For transports without certificates, where no node is confined.
@@ -42,17 +43,18 @@ pub fn serve_with_admission(
     local: Arc<dyn LocalHandler>,
     transport: Arc<dyn Transport>,
     views: Arc<SharedDirectoryView>,
+    catalog: Arc<CatalogCache>,
 ) {
-    let budgets = EmailBudgets::default();
+    let budgets = Budgets::default();
     let gate = move |from: NodeId, envelope: Envelope| -> Result<Envelope, Rejection> {
         if !transport.is_confined(from) {
             return Ok(envelope);
         }
         let Envelope { group, wait_ms, request, .. } = envelope;
-        let request = admission::admit_request(&views.current(), from, group, request)
+        let request = admission::admit_request(&views.current(), &catalog, from, group, request)
             .ok_or(Rejection::NotPermitted)?;
         if !budgets.try_spend(from, &request) {
-            return Err(Rejection::TooManyEmails);
+            return Err(Rejection::OverBudget);
         }
         // A confined box office is not trusted as the witness of a read, or with the traces of orders.
         Ok(Envelope { group, wait_ms, request, vote: None, traces: Vec::new() })
@@ -97,9 +99,10 @@ async fn handle_stream(
                 Rejection::NotPermitted => {
                     ("not permitted for a confined box office", Reply::Failed(Failure::Confined.to_string()))
                 }
-                Rejection::TooManyEmails => {
-                    ("the box office is over its hourly limit of e-mails", Reply::Overloaded)
-                }
+                Rejection::OverBudget => (
+                    "the box office is over its hourly limit of e-mails or audit log entries",
+                    Reply::Overloaded,
+                ),
             };
             tracing::warn!(%from, %group, "rejected a peer request: {reason}");
             stream.sender.send(rpc::encode_message(&reply)).await?;

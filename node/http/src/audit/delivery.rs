@@ -7,20 +7,24 @@ use futures_util::future::join_all;
 use marquee_ledger::OrganizationId;
 use marquee_retry::Backoff;
 use marquee_state::audit::{AuditEntry, Command, PLATFORM_LOG};
+use tokio::sync::Notify;
 
+use super::backlog;
 use crate::App;
 
 /// The longest time that a response waits for its entry.
 const RESPONSE_WAIT: Duration = Duration::from_millis(500);
 /// The maximum number of entries that a node holds for retries.
-const PENDING_MAX: u64 = 10_000;
-const RETRY_BACKOFF: Backoff = Backoff::exponential(RESPONSE_WAIT, Duration::from_secs(60));
+pub(super) const PENDING_MAX: u64 = 10_000;
+pub(super) const RETRY_BACKOFF: Backoff = Backoff::exponential(RESPONSE_WAIT, Duration::from_secs(60));
 
 /// Counts a node's entries that are not stored.
 #[derive(Debug, Default)]
 pub struct AuditQueue {
-    pending: AtomicU64,
+    pub(super) pending: AtomicU64,
     dropped: AtomicU64,
+    /// Wakes the worker of a confined box office's backlog.
+    pub(super) backlog_grew: Notify,
 }
 
 impl AuditQueue {
@@ -39,6 +43,14 @@ impl AuditQueue {
 pub(super) async fn store(app: &App, entry: AuditEntry) {
     let logs =
         entry.organization.into_iter().chain(entry.capacity.is_platform_staff().then_some(PLATFORM_LOG));
+    if app.is_confined_box_office() {
+        for log in logs {
+            if let Err(reason) = backlog::push(app, log, &entry) {
+                drop_entry(app, log, &entry, reason);
+            }
+        }
+        return;
+    }
     let tasks: Vec<_> = logs.map(|log| tokio::spawn(deliver(app.clone(), log, entry.clone()))).collect();
     // The tasks continue after the timeout.
     _ = tokio::time::timeout(RESPONSE_WAIT, join_all(tasks)).await;
@@ -47,8 +59,6 @@ pub(super) async fn store(app: &App, entry: AuditEntry) {
 async fn deliver(app: App, log: OrganizationId, entry: AuditEntry) {
     let result = if app.audit.pending.fetch_add(1, Ordering::Relaxed) >= PENDING_MAX {
         Err("the retry queue is full")
-    } else if app.is_confined_box_office() {
-        Err("a confined box office cannot write to the audit log")
     } else {
         let append = Box::pin(append_with_retries(&app, log, &entry));
         let finished = if app.stopping.is_cancelled() {
@@ -61,19 +71,24 @@ async fn deliver(app: App, log: OrganizationId, entry: AuditEntry) {
     };
     app.audit.pending.fetch_sub(1, Ordering::Relaxed);
     if let Err(reason) = result {
-        app.audit.dropped.fetch_add(1, Ordering::Relaxed);
-        tracing::warn!(
-            reason,
-            %log,
-            actor = %entry.actor,
-            capacity = entry.capacity.name(),
-            action = %entry.action,
-            object = %entry.target,
-            request = %entry.request_id,
-            detail = %entry.detail,
-            "failed to store an audit log entry; this line is its only record"
-        );
+        drop_entry(&app, log, &entry, reason);
     }
+}
+
+/// Gives up an entry, and writes it to the node's own log instead.
+pub(super) fn drop_entry(app: &App, log: OrganizationId, entry: &AuditEntry, reason: &str) {
+    app.audit.dropped.fetch_add(1, Ordering::Relaxed);
+    tracing::warn!(
+        reason,
+        %log,
+        actor = %entry.actor,
+        capacity = entry.capacity.name(),
+        action = %entry.action,
+        object = %entry.target,
+        request = %entry.request_id,
+        detail = %entry.detail,
+        "failed to store an audit log entry; this line is its only record"
+    );
 }
 
 async fn append_with_retries(app: &App, log: OrganizationId, entry: &AuditEntry) -> Result<(), &'static str> {

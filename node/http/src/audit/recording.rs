@@ -78,8 +78,8 @@ pub(crate) async fn record_request(
     run_to_completion(&app, route, Box::pin(handled)).await
 }
 
-/// Like [`record_request`], for a request that this node may forward to a confined box office, which cannot write
-/// entries. The caller and the action come from the request, and the rest from the box office's [`AuditReport`].
+/// Like [`record_request`], for a request that this node may forward to a confined box office, whose own entries
+/// are not trusted. The caller and the action come from the request, and the rest from the box office's [`AuditReport`].
 pub(crate) async fn record_forwarded<F: Future<Output = Response> + Send + 'static>(
     app: &App,
     route: &'static Route,
@@ -182,6 +182,7 @@ impl AuditedRequest {
             target: truncate(target.unwrap_or_else(|| self.id.clone())),
             request_id: trace::current().map(|trace| trace.request_id().to_owned()).unwrap_or_default(),
             detail: truncate(detail),
+            reported_by: None,
         }
     }
 

@@ -34,6 +34,7 @@ const TABLE: Spreadsheet = Spreadsheet {
         "target",
         "request_id",
         "detail",
+        "reported_by",
     ],
 };
 
@@ -153,5 +154,6 @@ fn to_cells(entry: AuditRow) -> Row {
         Cell::Text(entry.target),
         Cell::Text(entry.request_id),
         Cell::Text(entry.detail),
+        Cell::Text(entry.reported_by.unwrap_or_default()),
     ]
 }

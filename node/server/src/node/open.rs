@@ -286,7 +286,8 @@ impl Node {
         if let Some(net) = &net {
             let servers = Arc::clone(groups.servers());
             let transport = Arc::clone(&net.transport);
-            server::serve_with_admission(&net.switch, servers, transport, Arc::clone(&views));
+            let catalog = Arc::clone(front.app.replica.catalog_cache());
+            server::serve_with_admission(&net.switch, servers, transport, Arc::clone(&views), catalog);
             let lifetime = shared.settings.cluster.trust.certificate_lifetime;
             join_protocol::serve_join_requests(net, front.app.replica.clone(), keys, lifetime);
             let context = Arc::clone(front.app.replica.context());
@@ -332,6 +333,10 @@ impl Node {
                     let context = Arc::clone(front.app.replica.context());
                     net.spawn(run_supervised(&front.app, "venue-secrets", move || {
                         venue_secrets::run_fetch_worker(Arc::clone(&context))
+                    }));
+                    let app = front.app.clone();
+                    net.spawn(run_supervised(&front.app, "audit-backlog", move || {
+                        marquee_http::audit::run_backlog_worker(app.clone())
                     }));
                     let worker = front.app.replica.context().workers.register(None, "certificate-renewal");
                     let peers = Arc::clone(net);

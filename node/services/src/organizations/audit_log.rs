@@ -42,6 +42,9 @@ pub struct AuditRow {
     pub request_id: String,
     /// A summary of the change, or empty.
     pub detail: String,
+    /// The name of the box office node that reported the action, which took place at its own URL. The cluster has not
+    /// verified such an entry. Null for all other entries.
+    pub reported_by: Option<String>,
 }
 
 /// Returns a page of an organization's or the platform's log, and the cursor of the next page.
@@ -74,6 +77,7 @@ pub(crate) async fn find_entries(
     let actors: BTreeSet<AccountId> = page.entries.iter().map(|entry| entry.actor).collect();
     let lookups: Vec<_> = actors.into_iter().map(|id| actor_name(node, id)).collect();
     let names: BTreeMap<AccountId, String> = join_all(lookups).await.into_iter().flatten().collect();
+    let view = context.views.current();
     let to_row = |entry: AuditEntry| AuditRow {
         at_ms: entry.at_ms,
         at: format_timestamp(entry.at_ms),
@@ -89,6 +93,9 @@ pub(crate) async fn find_entries(
         target: entry.target,
         request_id: entry.request_id,
         detail: entry.detail,
+        reported_by: entry.reported_by.map(|id| {
+            view.nodes().get(&id).map_or_else(|| id.to_string(), |office| office.facts.name.clone())
+        }),
     };
     Ok((page.entries.into_iter().map(to_row).collect(), page.next))
 }

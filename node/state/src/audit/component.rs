@@ -106,7 +106,10 @@ impl Component for Audit {
         self.has_expired_rows |=
             tables.delete_before(now_ms.saturating_sub(RETENTION_MS), 2 * ENTRIES_MAX)?;
         for new in entries {
-            tables.add(*log, &AuditEntry { at_ms: new.at_ms.min(now_ms), ..new.clone() })?;
+            tables.add(
+                *log,
+                &AuditEntry { id: new.stored_id(), at_ms: new.at_ms.min(now_ms), ..new.clone() },
+            )?;
         }
         Ok(Ok(Outcome::Appended))
     }

@@ -1,6 +1,7 @@
 //! Audit log entries, and the types for searching them.
 
 use marquee_ledger::{AccountId, OrganizationId};
+use marquee_replication::NodeId;
 use marquee_schema::Stored;
 use serde::Deserialize;
 
@@ -26,6 +27,22 @@ pub struct AuditEntry {
     pub request_id: String,
     /// A summary of the change, such as `role=finance`, or empty.
     pub detail: String,
+    /// The confined box office that handled the request at its own URL. No other node has verified such an entry.
+    #[stored(since = 23)]
+    #[serde(default)]
+    pub reported_by: Option<NodeId>,
+}
+
+impl AuditEntry {
+    /// Returns the id under which a log stores the entry. A box office cannot choose it, or it could make the log skip
+    /// another node's entry as a replay.
+    pub(super) fn stored_id(&self) -> u128 {
+        let Some(office) = self.reported_by else { return self.id };
+        let mut hasher = blake3::Hasher::new();
+        hasher.update(&office.0.to_be_bytes()).update(&self.id.to_be_bytes());
+        let hash = hasher.finalize();
+        u128::from_be_bytes(std::array::from_fn(|index| hash.as_bytes()[index]))
+    }
 }
 
 /// The capacity in which an actor acts.

@@ -24,6 +24,7 @@ fn entry(id: u8, action: &str) -> AuditEntry {
         target: format!("ven_{id}"),
         request_id: String::new(),
         detail: String::new(),
+        reported_by: None,
     }
 }
 
@@ -98,6 +99,17 @@ fn replays_and_oversized_commands_change_nothing() {
         search(&state, &AuditFilter { action: "first".to_owned(), ..AuditFilter::default() }, 10),
         [1]
     );
+}
+
+#[test]
+fn a_box_offices_entry_is_stored_once_and_displaces_no_other() {
+    let state = database();
+    let reported = AuditEntry { reported_by: Some(marquee_replication::NodeId(3)), ..entry(1, "reported") };
+    append(&state, 10, LOG, vec![reported.clone(), reported, entry(1, "verified")]).unwrap();
+    for action in ["reported", "verified"] {
+        let filter = AuditFilter { action: action.to_owned(), ..AuditFilter::default() };
+        assert_eq!(search(&state, &filter, 10).len(), 1, "{action}");
+    }
 }
 
 #[test]

@@ -1,9 +1,12 @@
 //! The back office of a venue that a confined box office owns.
 
 use http_body_util::Full;
-use marquee_ledger::{AccountId, OrganizationId};
+use marquee_cluster::replica::Failure;
+use marquee_ledger::{AccountId, OrderId, OrganizationId};
+use marquee_replication::NodeId;
 use marquee_services::box_office::read_ledger;
 use marquee_state::accounts::{Role, Roles, SessionId};
+use marquee_state::audit::{AuditEntry, Capacity, Command, PLATFORM_LOG};
 use serde_json::{Value, json};
 
 use super::branches::operator_client;
@@ -43,7 +46,7 @@ async fn audit_log(seller: &OfficeClient, account: AccountId, last: &str) -> Vec
 
 #[tokio::test(flavor = "multi_thread")]
 async fn the_sellers_audit_log_has_each_change_and_download_once() {
-    let fair = BoxOfficeCluster::open_confined().await;
+    let mut fair = BoxOfficeCluster::open_confined().await;
     let [host, guest] = [HOST, GUEST].map(|account| seller(&fair, account));
     let operator = operator_client(&fair.trio, 1);
     let hall = host.get(&format!("performances/{}", fair.on_sale.performance)).await["hall"]["id"].take();
@@ -93,7 +96,62 @@ async fn the_sellers_audit_log_has_each_change_and_download_once() {
     host.add_clerk(fair.on_sale.performance.office()).await;
     let log = audit_log(&host, HOST, "offices.members.create").await;
     assert_eq!(log.len(), 1, "the host does not learn what its guest does: {log:?}");
+
+    Box::pin(assert_offline_action_is_reported(&mut fair)).await;
+    Box::pin(assert_only_own_sellers_are_reported(&fair)).await;
     fair.trio.close().await;
+}
+
+async fn assert_offline_action_is_reported(fair: &mut BoxOfficeCluster) {
+    let on_site = OfficeClient { at: fair.trio.town.address(BOX_OFFICE_NODE), ..seller(fair, HOST) };
+    for node in [1, 2] {
+        fair.trio.town.stop(node).await;
+    }
+    let members = format!("offices/{}/members", fair.on_sale.performance.office());
+    on_site.post(&members, json!({"name": "North", "duty": "scanner"})).await;
+    fair.trio.town.stop(BOX_OFFICE_NODE).await;
+    for node in [1, 2, BOX_OFFICE_NODE] {
+        fair.trio.town.start(node).await;
+    }
+    let host = seller(fair, HOST);
+    let name = fair.trio.town.settings(BOX_OFFICE_NODE).node.name.to_string();
+    let path = format!("organizations/{}/audit-log", OrganizationId::from_owner(HOST));
+    host.poll_until(&path, "/items/0/reported_by", json!(name)).await;
+    let log = host.get(&path).await;
+    assert_eq!(log["items"][0]["action"], "offices.members.create");
+    assert_eq!(log["items"][1].get("reported_by"), Some(&Value::Null), "{log}");
+    let page = browser(&host).get("/organizer/audit").await;
+    assert_shows(&page, 200, &["Reported by the box office computer"]);
+}
+
+async fn assert_only_own_sellers_are_reported(fair: &BoxOfficeCluster) {
+    let app = fair.trio.town.app(BOX_OFFICE_NODE);
+    let [host, guest, stranger] = [HOST, GUEST, AccountId(99)].map(OrganizationId::from_owner);
+    let own = Some(NodeId(BOX_OFFICE_NODE));
+    for (log, seller, reported_by, is_accepted) in [
+        (guest, guest, own, true),
+        (stranger, stranger, own, false),
+        (stranger, host, own, false),
+        (PLATFORM_LOG, host, own, false),
+        (host, host, None, false),
+        (host, host, Some(NodeId(2)), false),
+    ] {
+        let entry = AuditEntry {
+            id: 1,
+            at_ms: app.now_ms(),
+            actor: HOST,
+            capacity: Capacity::Member,
+            organization: Some(seller),
+            action: "venues.update".to_owned(),
+            target: String::new(),
+            request_id: String::new(),
+            detail: String::new(),
+            reported_by,
+        };
+        let result = app.replica.submit(None, Command::Append { log, entries: vec![entry] }).await;
+        let is_expected = if is_accepted { result.is_ok() } else { matches!(result, Err(Failure::Confined)) };
+        assert!(is_expected, "{log}, {seller}, {reported_by:?}: {result:?}");
+    }
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -130,6 +188,9 @@ async fn the_customer_of_a_box_offices_order_includes_the_sellers_other_venues()
     fair.trio.town.stop(BOX_OFFICE_NODE).await;
     host.send("POST", &erasure, json!({})).await.assert_problem(503, "result-incomplete");
     assert_eq!(host.get(&other_path).await["name"], "Gil Guest");
+    let venue = at_box_office.parse::<OrderId>().unwrap().partition();
+    fair.trio.town.wait_until("the box office is offline", 1, |app| app.is_box_office_only(venue)).await;
+    assert_shows(&browser(&host).get("/organizer/box-office").await, 200, &["Offline: no online sales"]);
     fair.trio.town.start(BOX_OFFICE_NODE).await;
     host.poll_until(&other_path, "/incomplete", json!(false)).await;
     host.post(&format!("customers/{at_box_office}/erasure"), json!({})).await;

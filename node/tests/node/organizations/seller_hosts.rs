@@ -392,7 +392,8 @@ async fn a_confined_box_office_sells_on_a_sellers_host_only_through_a_full_node(
         body: bytes::Bytes::new(),
         client: office.ip(),
     });
-    let admitted = admit_request(&app.replica.context().views.current(), NodeId(3), GroupId(1), forwarded);
+    let view = app.replica.context().views.current();
+    let admitted = admit_request(&view, app.replica.catalog_cache(), NodeId(3), GroupId(1), forwarded);
     assert!(matches!(admitted, Some(RpcRequest::Http(request)) if request.headers.is_empty()));
     cluster.close().await;
 }

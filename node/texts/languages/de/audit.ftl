@@ -6,6 +6,7 @@ audit-lead-platform = Änderungen durch Betreiber und Support sowie deren Zugrif
 audit-time = Zeit (UTC)
 audit-actor = Ausgeführt von
 audit-actor-id = Konto- oder Schlüssel-ID
+audit-reported-by = Gemeldet vom Kassenrechner { $name }
 audit-action = Aktion
 audit-target = Objekt
 audit-from = Von

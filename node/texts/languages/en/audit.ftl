@@ -6,6 +6,7 @@ audit-lead-platform = Changes by operators and support staff, and their access t
 audit-time = Time (UTC)
 audit-actor = Actor
 audit-actor-id = Account or key ID
+audit-reported-by = Reported by the box office computer { $name }
 audit-action = Action
 audit-target = Target
 audit-from = From

@@ -6,6 +6,7 @@ audit-lead-platform = Cambios de los operadores y del personal de soporte, y sus
 audit-time = Hora (UTC)
 audit-actor = Autor
 audit-actor-id = ID de cuenta o clave
+audit-reported-by = Notificado por el equipo de taquilla { $name }
 audit-action = Acción
 audit-target = Objeto
 audit-from = Desde

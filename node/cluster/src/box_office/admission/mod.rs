@@ -12,13 +12,15 @@ use marquee_ledger::box_office::OfficeCommand;
 use marquee_ledger::box_office::allotment::AllotmentCommand;
 use marquee_ledger::operations::migration::{Cutover, MigrationAction, decode_for_venue};
 use marquee_ledger::store::record::encode;
-use marquee_ledger::{OfficeId, Order, PerformanceId};
+use marquee_ledger::{OfficeId, Order, OrganizationId, PerformanceId};
 use marquee_replication::{GroupId, NodeId};
-use marquee_state::catalog::{self, Action};
+use marquee_state::audit::{self, AuditEntry, PLATFORM_LOG};
+use marquee_state::catalog::{self, Action, CatalogCache};
 use marquee_state::directory::{self, ConfinedOffice, DirectoryView, ErasedPersonRecord, Placement};
 use marquee_state::machine::Command;
 use marquee_state::messages::quotas::QuotaKind;
 use marquee_state::messages::{self, MessageDraft, MessageId, MessageSubject};
+use marquee_state::organizations::VenueShare;
 use marquee_state::{accounts, webhooks};
 
 use crate::queries::{Query, registry};
@@ -33,6 +35,7 @@ const MESSAGE_BYTES_MAX: usize = 2_048;
 #[must_use]
 pub fn admit_request(
     view: &DirectoryView,
+    catalog: &CatalogCache,
     from: NodeId,
     group: GroupId,
     request: RpcRequest,
@@ -47,7 +50,7 @@ pub fn admit_request(
         return Some(RpcRequest::WhoIsHome);
     }
     let office = view.offices().get(&from).filter(|office| office.stolen_ms.is_none())?;
-    let sender = ConfinedSender { view, office, to: group };
+    let sender = ConfinedSender { view, catalog, office, to: group };
     let is_admitted = match request {
         // The request has only the permissions of its client's credentials. The client IP address is
         // replaced, because a forged one would bypass all rate limits.
@@ -118,6 +121,7 @@ fn is_id_of(id: MessageId, to: &accounts::EmailAddress) -> bool {
 /// The confined box office that has sent a request.
 pub struct ConfinedSender<'v> {
     view: &'v DirectoryView,
+    catalog: &'v CatalogCache,
     office: &'v ConfinedOffice,
     /// The group that receives the request.
     to: GroupId,
@@ -164,9 +168,32 @@ impl ConfinedSender<'_> {
                         && what.ticket.is_none_or(|ticket| self.office.covers_partition(ticket.partition()))
                 })
             }
-            // This includes the audit log and `WithCreator`: a box office could name any actor and any organization.
+            Command::Audit(audit::Command::Append { log, entries }) => {
+                !entries.is_empty() && entries.iter().all(|entry| self.may_report(*log, entry))
+            }
+            // This includes `WithCreator`: a box office could name any actor and any organization.
             _ => false,
         }
+    }
+
+    /// A box office could invent an entry, so each must name it as the source, and concern one of its sellers.
+    fn may_report(&self, log: OrganizationId, entry: &AuditEntry) -> bool {
+        let Some(seller) = entry.organization else { return false };
+        entry.reported_by == Some(self.office.node)
+            && (log == seller || (log == PLATFORM_LOG && entry.capacity.is_platform_staff()))
+            && self.serves_seller(seller)
+    }
+
+    /// Returns whether an organization owns or shares one of the box office's venues, or has performances there.
+    fn serves_seller(&self, seller: OrganizationId) -> bool {
+        let catalog = self.catalog.read();
+        self.office.venues.iter().filter_map(|number| catalog.venue_by_number(*number)).any(|venue| {
+            let host = OrganizationId::from_owner(venue.stamp.owner);
+            let share = VenueShare { venue: venue.id, guest: seller };
+            host == seller
+                || catalog.organizations().get(host).is_some_and(|record| record.shares.contains(&share))
+                || catalog.venues_played_by(seller).any(|played| played == venue.id)
+        })
     }
 
     fn allows_ledger_command(&self, command: &marquee_ledger::Command) -> bool {

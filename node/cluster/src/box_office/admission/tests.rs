@@ -1,13 +1,13 @@
 use std::collections::BTreeSet;
 use std::fmt::Debug;
-use std::sync::Arc;
+use std::sync::{Arc, LazyLock};
 
 use marquee_ledger::{AllotmentId, HoldId};
 use marquee_schema_test::{random, variant_names};
 use marquee_state::directory::{Change, ForcedTakeover, OfficeKeys, SharedDirectoryView};
 use marquee_state::machine::RegisteredCommand;
 use marquee_state::messages::{DirectEmail, DirectSubject};
-use marquee_state::{audit, organizations, reviews, shards, support, wallets};
+use marquee_state::{organizations, reviews, shards, support, wallets};
 use serde::de::DeserializeOwned;
 
 use super::*;
@@ -16,6 +16,8 @@ const OFFICE: NodeId = NodeId(3);
 const SERVER: GroupId = GroupId(1);
 const SAMPLES_PER_VARIANT: usize = 60;
 const SAMPLES_MAX: usize = 50_000;
+/// Empty, so the box office has no sellers.
+static CATALOG: LazyLock<CatalogCache> = LazyLock::new(CatalogCache::default);
 
 /// A directory in which the box office has, and has lost, every venue that a random value can name.
 fn permissive_view() -> Arc<DirectoryView> {
@@ -47,7 +49,7 @@ fn check<T: DeserializeOwned + Debug>(allowed: &str, request: fn(T) -> RpcReques
         }
         let value: T = random(seed as u64, &["EUR", "ann@example.org"]);
         let name: String = format!("{value:?}").chars().take_while(char::is_ascii_alphanumeric).collect();
-        if admit_request(&view, OFFICE, SERVER, request(value)).is_some() {
+        if admit_request(&view, &CATALOG, OFFICE, SERVER, request(value)).is_some() {
             assert!(allowed.split(' ').any(|listed| listed == name), "{name} is admitted");
             admitted.insert(name.clone());
         }
@@ -72,7 +74,10 @@ fn a_confined_box_office_may_add_no_record_but_an_erased_person() {
         (directory::SETTINGS_RECORD.to_owned(), 0, "", false),
     ] {
         let request = send(directory::Command::PutRecord { name, expected_version, value: value.into() });
-        assert_eq!(admit_request(&permissive_view(), OFFICE, SERVER, request).is_some(), is_admitted);
+        assert_eq!(
+            admit_request(&permissive_view(), &CATALOG, OFFICE, SERVER, request).is_some(),
+            is_admitted
+        );
     }
 }
 
@@ -106,7 +111,8 @@ fn a_confined_box_office_may_send_only_the_listed_commands() {
     check::<shards::Step>("", |step| send(shards::Command { shard: 0, epoch: 0, step }));
     let sandbox = Command::Sandbox(random(1, &["messages_messages"]));
     assert!(
-        admit_request(&permissive_view(), OFFICE, SERVER, RpcRequest::Command(sandbox.encode())).is_none()
+        admit_request(&permissive_view(), &CATALOG, OFFICE, SERVER, RpcRequest::Command(sandbox.encode()))
+            .is_none()
     );
 }
 
@@ -125,7 +131,11 @@ fn a_confined_box_office_reports_open_cards_and_queues_e_mails_only_for_its_own_
         let about = DirectSubject::PaymentLink(HoldId::from_parts(0, venue, 1));
         let email = DirectEmail::new("ann@example.org".parse().unwrap(), "en", about, &[]);
         for request in [send(report), send(messages::Command::Queue(Box::new(email)))] {
-            assert_eq!(admit_request(&view, OFFICE, SERVER, request).is_some(), is_own, "venue {venue}");
+            assert_eq!(
+                admit_request(&view, &CATALOG, OFFICE, SERVER, request).is_some(),
+                is_own,
+                "venue {venue}"
+            );
         }
     }
 }

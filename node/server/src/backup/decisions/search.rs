@@ -67,7 +67,8 @@ impl DecisionList {
                     continue;
                 }
                 if let Command::Audit(audit::Command::Append { entries, .. }) = &command {
-                    list.revocations.requests.extend(entries.iter().filter_map(audited_request));
+                    let verified = entries.iter().filter(|entry| entry.reported_by.is_none());
+                    list.revocations.requests.extend(verified.filter_map(audited_request));
                 } else if let Some(erasure) = Erasure::from_log(at_ms, &command, &hash_key) {
                     if took_effect(state, index, &command)? {
                         let implied = erasure.of_same_purchase(&state.ledger()?)?;

@@ -179,6 +179,7 @@ impl Group {
             target: String::new(),
             request_id: String::new(),
             detail: String::new(),
+            reported_by: None,
         };
         self.submit(audit::Command::Append { log, entries: vec![entry] }).unwrap();
         account

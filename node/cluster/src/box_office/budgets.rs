@@ -1,10 +1,11 @@
-//! Limits the e-mails that a confined box office queues through this node. It controls its own ledger, so it could
-//! invent an order for any recipient. Over the limit it gets `Overloaded`, and its outbox retries.
+//! Limits the e-mails and audit log entries that a confined box office sends through this node. It could invent an order
+//! for any recipient, or flood a seller's log. Over a limit it gets `Overloaded`, and retries.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use marquee_replication::NodeId;
+use marquee_state::audit;
 use marquee_state::machine::Command;
 use marquee_state::messages::{self, MessageId};
 use parking_lot::Mutex;
@@ -14,26 +15,39 @@ use crate::rpc::RpcRequest;
 
 const WINDOW: Duration = Duration::from_secs(3_600);
 const EMAILS_PER_WINDOW: usize = 10_000;
+const AUDIT_ENTRIES_PER_WINDOW: usize = 1_000;
 /// Beyond this many ids, all are forgotten, and a repeated message counts again.
 const COUNTED_IDS_MAX: usize = 200_000;
 
 /// The budgets of all box offices. They start over when the node restarts.
 #[derive(Default)]
-pub(crate) struct EmailBudgets(Mutex<BTreeMap<NodeId, Budget>>);
+pub(crate) struct Budgets(Mutex<BTreeMap<NodeId, Budget>>);
+
+#[derive(Default)]
+struct Window {
+    start: Option<Instant>,
+    spent: usize,
+}
 
 #[derive(Default)]
 struct Budget {
-    window_start: Option<Instant>,
-    spent: usize,
+    audit_entries: Window,
+    emails: Window,
     /// Repeats are free. A failed notice to all ticket holders starts again with the first, and must get further.
     counted: BTreeSet<MessageId>,
 }
 
-impl EmailBudgets {
-    /// Counts a request's e-mails. Returns `false`, and counts none, if they exceed the budget.
+impl Budgets {
+    /// Counts a request's e-mails or entries. Returns `false`, and counts none, if they exceed the budget.
     pub(crate) fn try_spend(&self, office: NodeId, request: &RpcRequest) -> bool {
         let RpcRequest::Command(encoded) = request else { return true };
-        let Some(Command::Messages(command)) = Command::decode(encoded) else { return true };
+        let command = Command::decode(encoded);
+        if let Some(Command::Audit(audit::Command::Append { entries, .. })) = &command {
+            let mut budgets = self.0.lock();
+            let window = &mut budgets.entry(office).or_default().audit_entries;
+            return window.try_add(entries.len(), AUDIT_ENTRIES_PER_WINDOW, Instant::now());
+        }
+        let Some(Command::Messages(command)) = command else { return true };
         self.0.lock().entry(office).or_default().try_spend(&command, Instant::now())
     }
 }
@@ -58,7 +72,7 @@ impl Budget {
             }
             _ => 0,
         };
-        if !self.try_add(cost, now) {
+        if !self.emails.try_add(cost, EMAILS_PER_WINDOW, now) {
             return false;
         }
         if self.counted.len() > COUNTED_IDS_MAX {
@@ -67,13 +81,15 @@ impl Budget {
         self.counted.extend(new_ids);
         true
     }
+}
 
-    fn try_add(&mut self, cost: usize, now: Instant) -> bool {
-        if self.window_start.is_none_or(|start| now >= start + WINDOW) {
-            self.window_start = Some(now);
+impl Window {
+    fn try_add(&mut self, cost: usize, limit: usize, now: Instant) -> bool {
+        if self.start.is_none_or(|start| now >= start + WINDOW) {
+            self.start = Some(now);
             self.spent = 0;
         }
-        let fits = self.spent + cost <= EMAILS_PER_WINDOW;
+        let fits = self.spent + cost <= limit;
         if fits {
             self.spent += cost;
         }
@@ -86,9 +102,24 @@ mod tests {
     use std::ops::Range;
 
     use marquee_state::accounts::EmailAddress;
+    use marquee_state::machine::RegisteredCommand as _;
     use marquee_state::messages::{MessageDraft, MessageSubject};
 
     use super::*;
+
+    #[test]
+    fn each_box_office_has_its_own_budget_of_audit_log_entries() {
+        let entry: audit::AuditEntry = marquee_schema_test::random(1, &["venues.update"]);
+        let append = |count: usize| {
+            let command =
+                audit::Command::Append { log: audit::PLATFORM_LOG, entries: vec![entry.clone(); count] };
+            RpcRequest::Command(command.with_key(None).encode())
+        };
+        let budgets = Budgets::default();
+        assert!(budgets.try_spend(NodeId(3), &append(AUDIT_ENTRIES_PER_WINDOW)));
+        assert!(!budgets.try_spend(NodeId(3), &append(1)));
+        assert!(budgets.try_spend(NodeId(4), &append(1)));
+    }
 
     #[test]
     fn email_budget_counts_each_message_once_and_renews() {
