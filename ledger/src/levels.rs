@@ -242,6 +242,10 @@ pub const ASSIGNED_VENUES: Level = Level(22);
 /// the [method that returns](crate::money::Transaction::shared_return) money from another order's payment.
 pub const TRACEABLE_EXCHANGES: Level = Level(23);
 
+/// From this feature level on, a free exchange of a [comp](crate::Order::is_comp) is a comp too, and takes withheld
+/// tickets if staff make it.
+pub const MOVED_GUESTS: Level = Level(23);
+
 /// From this feature level on, a reversed donation records the part that was
 /// [refunded separately](crate::money::Line::refunded_separately).
 pub const SEPARATE_DONATION_REFUNDS: Level = Level(23);

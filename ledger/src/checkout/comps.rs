@@ -29,10 +29,11 @@ pub struct CompRequest {
 }
 
 impl Order {
-    /// Returns whether an organizer issued the order's tickets as comps. It is false for a till's comps.
+    /// Returns whether an organizer issued the order's tickets as comps, or they replace such tickets free of charge. It
+    /// is false for a till's comps.
     #[must_use]
     pub fn is_comp(&self) -> bool {
-        self.choice.gateway == COMP_GATEWAY
+        self.choice.gateway == COMP_GATEWAY || self.purchase.as_ref().is_some_and(|part| part.continues_comp)
     }
 
     /// Returns whether an organizer or a till gave the tickets away. Their lines are discounted to zero, and may be named

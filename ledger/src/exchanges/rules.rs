@@ -52,7 +52,8 @@ impl LedgerEntry<'_> {
         let order = self.load_order(request.order)?;
         let source = self.check_exchange(order, &request.tickets, party, performance)?;
         self.check_buyer_may_exchange(&source.order, party)?;
-        let mut places = self.select_new_seats(&source, &request.hold, party)?;
+        let may_take_withheld = self.takes_withheld(&source.order, &by, 0);
+        let mut places = self.select_new_seats(&source, &request.hold, party, may_take_withheld)?;
         let available = &self.available_quantities(performance, source.replaced())?;
         let terms = &self.inventory(performance)?.offer.terms;
         let waives_difference = request.waives_difference;
@@ -69,6 +70,11 @@ impl LedgerEntry<'_> {
         let ticket_limit = terms.ticket_limit;
         let currency = terms.currency;
         let hold_ms = terms.hold_ms;
+        let takes_withheld = self.takes_withheld(&source.order, &replacement.by, pricing.total());
+        if may_take_withheld && !takes_withheld {
+            // A guest who pays for the new tickets needs ones that are for sale.
+            self.select_new_seats(&source, &request.hold, party, false)?;
+        }
         let mut granted = ValidatedHold {
             places,
             customers: self.check_exchange_limit(&source, request, ticket_limit)?,
@@ -82,6 +88,9 @@ impl LedgerEntry<'_> {
             false => None,
         };
         // All checks passed; no rejection past this point.
+        if takes_withheld {
+            self.release_for_comps(performance, &granted.places)?;
+        }
         let (id, mut hold) = self.make_hold(&request.hold, granted)?;
         self.reserve_stock(id, &hold, Some(&replacement))?;
         hold.exchange = Some(Box::new(replacement));
@@ -255,7 +264,9 @@ impl LedgerEntry<'_> {
             let starts_at_ms = self.inventory_mut(order.performance)?.offer.terms.starts_at_ms;
             restrict_refund_terms(order, &old, starts_at_ms);
         }
+        let continues_comp = self.continues_comp(&old, order.total);
         let part = order.purchase_part();
+        part.continues_comp = continues_comp;
         part.first_order = old.purchase_id();
         part.replaces = Some(replacement);
         if let Some(row) = self.load_campaign(&old)? {
@@ -365,6 +376,7 @@ impl LedgerEntry<'_> {
         source: &ExchangeSource,
         request: &HoldRequest,
         party: Party,
+        includes_withheld: bool,
     ) -> Result<Vec<PricedSeat>, ApplyError> {
         let now_ms = self.at.now_ms;
         let limits = *self.limits;
@@ -377,7 +389,9 @@ impl LedgerEntry<'_> {
         } else if offer.terms.has_ended(now_ms) {
             return Err(Refusal::SaleOver.into());
         }
-        let seats = seat_selection::select_seats(inventory, &request.selection, limits.max_seats_per_hold())?;
+        let select =
+            if includes_withheld { seat_selection::select_comp_seats } else { seat_selection::select_seats };
+        let seats = select(inventory, &request.selection, limits.max_seats_per_hold())?;
         if seats.len() != source.tickets.len() {
             return Err(ExchangeRefusal::TicketCount(source.tickets.len() as u32).into());
         }

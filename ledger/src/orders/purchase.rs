@@ -40,6 +40,10 @@ pub struct PurchasePart {
     pub has_lost_dispute: bool,
     /// The secret of the hold, if staff placed it for an exchange that is now complete. It no longer grants access.
     pub retired_secret: Option<Secret>,
+    /// Whether the order replaces a [comp](Order::is_comp) free of charge, which makes it one too.
+    #[stored(since = 23)]
+    #[serde(default)]
+    pub continues_comp: bool,
 }
 
 /// A whole purchase, assembled from its orders.
@@ -99,6 +103,7 @@ impl PurchasePart {
             has_open_dispute: false,
             has_lost_dispute: false,
             retired_secret: None,
+            continues_comp: false,
         }
     }
 }

@@ -3,17 +3,20 @@
 use super::orders::check_buyer;
 use crate::apply::{CommandResult, LedgerEntry};
 use crate::checkout::comps::{COMP_GATEWAY, CompRequest};
-use crate::command::{HoldRequest, Holder, Outcome, PaymentChoice, SeatOrArea};
+use crate::command::{HoldRequest, Holder, Outcome, PaymentChoice, PricedSeat, SeatOrArea};
 use crate::holds::hold::Hold;
 use crate::holds::rules::lifecycle::ValidatedHold;
 use crate::holds::rules::seat_selection;
-use crate::ids::HoldId;
+use crate::ids::{HoldId, PerformanceId};
+use crate::levels;
 use crate::orders::history::{Actor, OrderAction};
-use crate::orders::order::Buyer;
+use crate::orders::order::{Buyer, Order};
 use crate::orders::rules::history::Cause;
 use crate::pricing::SaleKind;
 use crate::pricing::rules::hold_prices::PriceRequest;
 use crate::refusal::Refusal;
+use crate::store::error::FatalError;
+use crate::store::tables;
 
 impl LedgerEntry<'_> {
     pub(crate) fn issue_comps(&mut self, request: &CompRequest) -> CommandResult {
@@ -38,11 +41,7 @@ impl LedgerEntry<'_> {
         let priced = PriceRequest { performance, kind: SaleKind::Comp, options: None, previous: None };
         let pricing = self.price_seats(priced, &mut places)?;
         // All checks passed; no rejection past this point.
-        for place in &places {
-            if let SeatOrArea::Area(area) = place.place {
-                self.inventory_mut(performance)?.area_mut(area).release_for_comp();
-            }
-        }
+        self.release_for_comps(performance, &places)?;
         let holder = Holder::Account(*by);
         let selection = selection.clone();
         let hold = HoldRequest { performance, holder, selection, secret: *secret, options: None };
@@ -51,6 +50,44 @@ impl LedgerEntry<'_> {
             ValidatedHold { places, customers, ticket_limit: 0, currency, expires_at_ms: now_ms, pricing };
         let (id, hold) = self.make_hold(&hold, granted)?;
         self.book_comp(id, hold, recipient, &Cause { reason, actor: Actor::Account(*by) })
+    }
+
+    /// Frees a withheld ticket for each standing ticket, while there are any. The caller must hold the `places` next.
+    pub(crate) fn release_for_comps(
+        &mut self,
+        performance: PerformanceId,
+        places: &[PricedSeat],
+    ) -> Result<(), FatalError> {
+        for place in places {
+            if let SeatOrArea::Area(area) = place.place {
+                self.inventory_mut(performance)?.area_mut(area).release_for_comp();
+            }
+        }
+        Ok(())
+    }
+
+    /// Returns whether new tickets that cost `total` are comps, because they replace those of `old`.
+    pub(crate) fn continues_comp(&self, old: &Order, total: i64) -> bool {
+        self.level >= levels::MOVED_GUESTS && old.is_comp() && total == 0
+    }
+
+    /// Returns whether such an exchange takes withheld tickets. Only the organizer's staff give those away.
+    pub(crate) fn takes_withheld(&self, old: &Order, by: &Actor, total: i64) -> bool {
+        matches!(by, Actor::Account(_)) && self.continues_comp(old, total)
+    }
+
+    /// Withholds the tickets of an abandoned exchange again. The caller must have freed them.
+    pub(crate) fn return_withheld(&mut self, hold: &Hold) -> Result<(), FatalError> {
+        let Some(replacement) = &hold.exchange else { return Ok(()) };
+        let old = tables::read_order(&*self.tables.orders, replacement.order)?;
+        if old.is_some_and(|old| self.takes_withheld(&old, &replacement.by, hold.total())) {
+            for place in &hold.places {
+                if let SeatOrArea::Area(area) = place.place {
+                    self.inventory_mut(hold.performance)?.area_mut(area).return_comps(1);
+                }
+            }
+        }
+        Ok(())
     }
 
     /// Books a new hold whose tickets are free.

@@ -228,6 +228,7 @@ impl LedgerEntry<'_> {
             FREE_SEAT,
         )?;
         self.return_held_back(id, hold)?;
+        self.return_withheld(hold)?;
         self.remove_hold(id, hold)?;
         let Some(order_id) = hold.order else {
             return self.subtract_live_tickets(hold.performance, &hold.customers, hold.places.len());

@@ -5,6 +5,7 @@
 
 mod add_ons;
 mod attendees;
+mod comps;
 mod discarded;
 mod discounts;
 mod donations;

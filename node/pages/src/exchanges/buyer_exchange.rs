@@ -310,7 +310,9 @@ impl<'v> ExchangeFlow<'v> {
             is_staff: self.by.is_some(),
             is_package: self.order.is_package(),
             package_note_key: pass_key("season-exchange-note", !current.has_seats()),
-            waives_difference: choices.waives_difference,
+            // Until staff have submitted the form, a guest's tickets stay free.
+            waives_difference: choices.waives_difference
+                || (self.order.is_comp() && choices.tickets.is_empty()),
             request: random_token(),
         })
     }
