@@ -243,6 +243,20 @@ impl<'t> Reader<'t> {
         Ok(orders)
     }
 
+    /// Returns the last of a performance's [orders](Self::performance_orders), without reading any.
+    ///
+    /// # Errors
+    /// Fails on a storage error.
+    pub fn newest_performance_order(
+        &self,
+        performance: PerformanceId,
+    ) -> Result<Option<OrderId>, FatalError> {
+        let [first, last] = [0, u128::MAX].map(|id| order_key(performance, OrderId(id)));
+        let index = self.state.open_table(self.names.performance_orders())?;
+        let row = index.range::<&PairKey>(&first..=&last)?.next_back().transpose()?;
+        Ok(row.map(|(key, _value)| OrderId(split_pair(key.value()).1)))
+    }
+
     /// Finds the order with this booking number.
     ///
     /// Runs a binary search over all orders, because counters normally ascend with order ids. Restored orders, venue

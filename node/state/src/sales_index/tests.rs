@@ -5,6 +5,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 use marquee_ledger::catalog::layout::{Area, Layout};
 use marquee_ledger::catalog::terms::{Price, RefundPolicy, Terms};
+use marquee_ledger::checkout::comps::CompRequest;
 use marquee_ledger::command::{
     AreaRequest, CancellingParty, HoldRequest, Holder, PaymentChoice, PaymentResult, Secret, Selection,
 };
@@ -12,7 +13,8 @@ use marquee_ledger::orders::order::{Buyer, OrderStatus};
 use marquee_ledger::store::read::Reader;
 use marquee_ledger::store::sources::SourceRow;
 use marquee_ledger::{
-    Command, EventId, HallId, Options, Order, OrderId, OrganizationId, Outcome, PerformanceId, Request,
+    AccountId, Command, EventId, HallId, Options, Order, OrderId, OrganizationId, Outcome, PerformanceId,
+    Request,
 };
 use marquee_replication::{EntryPosition, GroupId, Machine as _};
 use redb::backends::InMemoryBackend;
@@ -231,6 +233,26 @@ impl TestGroup {
         self.overwrite(STATUS_KEY, &[]);
         self.reopen();
     }
+}
+
+#[test]
+fn comps_are_listed_without_other_orders_and_after_a_rebuild() {
+    let mut group = TestGroup::new(true);
+    group.sell("Ada");
+    let outcome = group.apply(Command::IssueComps(Box::new(CompRequest {
+        performance: PERFORMANCE,
+        selection: Selection::Areas(vec![AreaRequest { area: 0, concession: 0, quantity: 1 }]),
+        secret: Secret(1),
+        recipient: Buyer { name: "Ben".to_owned(), email: "ben@example.org".to_owned(), ..Buyer::default() },
+        reason: String::new(),
+        by: AccountId(9),
+    })));
+    let Outcome::Ordered { order, .. } = outcome else { panic!("{outcome:?}") };
+    group.sell("Cy");
+    group.lose_index();
+    assert_eq!(group.index().comps(PERFORMANCE).unwrap(), None);
+    group.finish_build();
+    assert_eq!(group.index().comps(PERFORMANCE).unwrap(), Some(vec![order]));
 }
 
 #[test]

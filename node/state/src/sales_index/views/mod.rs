@@ -2,6 +2,7 @@
 
 pub mod books;
 pub mod campaigns;
+mod comps;
 pub mod customers;
 pub mod disputes;
 mod door_closings;
@@ -25,7 +26,7 @@ use super::Sale;
 use super::entries::Entries;
 
 /// Raise the first byte whenever a view derives anything else from the same row. Nodes then rebuild their indexes.
-pub(super) const FORMAT: [u8; 3] = [7, char::UNICODE_VERSION.0, char::UNICODE_VERSION.1];
+pub(super) const FORMAT: [u8; 3] = [8, char::UNICODE_VERSION.0, char::UNICODE_VERSION.1];
 
 /// The first byte of a view's keys. The values below 3 are the index's own.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -37,6 +38,8 @@ pub enum View {
     BookingNumbers = 11,
     /// Orders by their hold, except those that closely follow it.
     Holds = 12,
+    /// Complimentary orders by performance.
+    Comps = 13,
     /// Orders by the names and e-mail addresses in them, and the sums of each customer.
     Terms = 20,
     /// Marketing choices by customer, and ended consents by time.
@@ -115,6 +118,7 @@ pub(super) fn entries(row: &SourceRow, counterpart: Option<&SourceRow>, sale: Op
         }
         (SourceRow::Order(order), Some(sale)) => {
             let counterpart = counterpart.and_then(|counterpart| with_same_keys(order, counterpart));
+            comps::add_order(&mut entries, order, sale.scope);
             customers::add_order(&mut entries, order, sale.scope);
             disputes::add_order(&mut entries, order, sale.scope);
             door_lists::add_order(&mut entries, order);
