@@ -60,7 +60,8 @@ fn remove_grouping(number: &str) -> Option<String> {
 }
 
 /// Parses a yes/no cell. An empty cell means no.
-pub(crate) fn parse_yes_no(text: &str) -> Option<bool> {
+#[must_use]
+pub fn parse_yes_no(text: &str) -> Option<bool> {
     match normalize_to_ascii(text).to_lowercase().as_str() {
         "yes" | "y" | "true" | "1" | "x" | "ja" | "wahr" | "sí" | "si" | "verdadero" => Some(true),
         "" | "no" | "n" | "false" | "0" | "-" | "nein" | "falsch" | "falso" => Some(false),

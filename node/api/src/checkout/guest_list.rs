@@ -9,8 +9,8 @@ use marquee_ledger::ids::TICKETS_PER_ORDER_MAX;
 use marquee_ledger::{OrderId, PerformanceId};
 use marquee_services::RequestContext;
 use marquee_services::checkout::guest_lines::GuestLine;
+use marquee_services::checkout::guest_list;
 use marquee_services::checkout::guest_list::NewGuests;
-use marquee_services::checkout::{guest_lines, guest_list};
 use marquee_services::problem::Problem;
 use marquee_services::sales::input::{NAME_CHARS_MAX, REASON_CHARS_MAX};
 use serde::{Deserialize, Serialize};
@@ -94,6 +94,11 @@ struct AddedGuestsBody {
     /// The free and withheld tickets of the area, or the hall's free seats. Only in a dry run.
     #[serde(skip_serializing_if = "Option::is_none")]
     available: Option<u32>,
+    /// The lines of `text` whose new guests may have been misread, such as `Ana & Ben`. They are added as read, so check
+    /// them in a dry run.
+    doubtful_lines: Vec<usize>,
+    /// The titles, column headings and totals in `text` that were not read.
+    ignored: Vec<String>,
 }
 
 /// One line of the request, as it was understood.
@@ -161,12 +166,13 @@ async fn add_guests(
     };
     let mut new = match (&form.guests, &form.text) {
         (Some(guests), None) => NewGuests::new(guests.iter().zip(1..).map(to_line), reason),
-        (None, Some(text)) => NewGuests::new(guest_lines::parse(text), reason),
+        (None, Some(text)) => NewGuests::from_text(text, reason),
         _ => return Err(Problem::invalid("/guests", "specify either \"guests\" or \"text\"")),
     };
     new.area = form.area;
     new.section = form.section;
     let preview = guest_list::preview(&context, performance, new).await?;
+    let doubtful_lines = preview.doubtful_lines().collect();
     if form.dry_run {
         let lines = preview.lines.into_iter().map(|(line, status)| GuestLineBody {
             line: line.number,
@@ -180,9 +186,17 @@ async fn add_guests(
             booking_ids: Vec::new(),
             lines,
             available: Some(preview.available),
+            doubtful_lines,
+            ignored: preview.ignored,
         }));
     }
     let secret = guest_tokens::new_secret(&idempotency);
     let booking_ids = guest_list::add(&context, idempotency.key(), secret, performance, &preview).await?;
-    Ok(axum::Json(AddedGuestsBody { booking_ids, lines: None, available: None }))
+    Ok(axum::Json(AddedGuestsBody {
+        booking_ids,
+        lines: None,
+        available: None,
+        doubtful_lines,
+        ignored: preview.ignored,
+    }))
 }

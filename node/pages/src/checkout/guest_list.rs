@@ -8,8 +8,9 @@ use marquee_http::extract::{Id, Query};
 use marquee_ledger::checkout::guest_list::MAX_GUESTS;
 use marquee_ledger::{OrderId, PerformanceId};
 use marquee_search::fold::fold;
+use marquee_services::checkout::guest_lines::GuestLine;
+use marquee_services::checkout::guest_list;
 use marquee_services::checkout::guest_list::{GuestPreview, LineStatus, ListedGuest, NewGuests};
-use marquee_services::checkout::{guest_lines, guest_list};
 use marquee_services::problem::Problem;
 use marquee_services::sales::input::REASON_CHARS_MAX;
 use marquee_state::organizations::{Permission, Resource};
@@ -27,6 +28,8 @@ use crate::site::page_context::{NavItem, PageLayout, PostedForm, redirect_to};
 
 /// Leaves room for untidy lines, so that a browser does not cut a pasted list that is too long without a message.
 const TEXT_CHARS_MAX: usize = 500 * MAX_GUESTS;
+/// The prefix of the fields that decide on doubtful lines. The line's number follows.
+const DECISION_PREFIX: &str = "line-";
 
 #[derive(Template)]
 #[template(path = "checkout/staff/guest_list.html")]
@@ -53,6 +56,9 @@ struct PreviewView {
     /// The reason why the guests cannot be added.
     obstacle: Option<String>,
     has_other_quantities: bool,
+    has_doubts: bool,
+    /// A notice that lists the parts of a table that were not read.
+    ignored: Option<String>,
     /// The previewed values, which the confirmation submits. Empty if there is nothing to confirm.
     fields: Vec<(&'static str, String)>,
 }
@@ -66,6 +72,22 @@ struct PreviewRow {
     tag: &'static str,
     /// A warning that the new guest may be listed in another spelling.
     similar: Option<String>,
+    decision: Option<DecisionView>,
+}
+
+/// The choice between adding a doubtful line and leaving it out.
+struct DecisionView {
+    field: String,
+    is_added: bool,
+    is_left_out: bool,
+}
+
+impl DecisionView {
+    fn new(form: &FormValues, line: usize) -> Self {
+        let field = format!("{DECISION_PREFIX}{line}");
+        let value = form.get(&field);
+        Self { field, is_added: value == "add", is_left_out: value == "skip" }
+    }
 }
 
 /// Query parameters that a redirect sets, to show a success message.
@@ -111,16 +133,21 @@ pub(crate) async fn submit_guests(
         "area" | "section" => "place".to_owned(),
         other => other.to_owned(),
     };
-    let text = posted.form.get("guests");
     let place = posted.form.get("place");
-    let mut new = NewGuests::new(guest_lines::parse(&text), posted.form.get("reason"));
+    let mut new = NewGuests::from_text(&pasted_text(&posted.form), posted.form.get("reason"));
+    let numbers = new.lines.iter().map(|line| line.number);
+    new.left_out = numbers.filter(|line| DecisionView::new(&posted.form, *line).is_left_out).collect();
     new.area = place.strip_prefix("area:").map(str::to_owned);
     new.section = place.strip_prefix("section:").map(str::to_owned);
     let mut preview = form_state.record_result(guest_list::preview(&context, id, new).await, field_of)?;
     if let Some(preview) = &preview {
+        let is_confirmed = posted.form.contains("confirm");
+        let is_decided = preview.doubtful_lines().all(|line| DecisionView::new(&posted.form, line).is_added);
         if preview.lines.iter().any(|(_line, status)| status.is_invalid()) {
             form_state.errors.add("guests", organizer.localizer.t("guests-fault-lines"));
-        } else if posted.form.contains("confirm") {
+        } else if is_confirmed && !is_decided {
+            form_state.errors.add("guests", organizer.localizer.t("guests-fault-undecided"));
+        } else if is_confirmed {
             let added =
                 guest_list::add(&context, posted.idempotency_key(), posted.derive_token(), id, preview);
             if let Some(orders) = form_state.record_result(added.await, field_of)? {
@@ -153,6 +180,11 @@ pub(crate) async fn remove_guest(
 ) -> Result<Response, Problem> {
     guest_list::remove(&organizer.context(), posted.idempotency_key(), id, posted.form.booking).await?;
     Ok(redirect_to(&format!("/organizer/performances/{id}/guests?removed=yes")))
+}
+
+/// The text is not trimmed, because a leading tab is the empty first cell of a header row.
+fn pasted_text(form: &FormValues) -> String {
+    form.get_all("guests").into_iter().next().unwrap_or_default()
 }
 
 fn build_page(
@@ -214,11 +246,16 @@ impl PreviewView {
         let guests = preview.lines.iter().filter(|(_line, status)| *status == LineStatus::New).count();
         let obstacle = (preview.tickets > preview.available)
             .then(|| localizer.count("guests-too-few-tickets", preview.available.into()));
-        let is_ready = guests > 0
-            && obstacle.is_none()
+        let needs_decision = |line: &GuestLine, status: LineStatus| {
+            status == LineStatus::LeftOut || (line.is_doubtful && status == LineStatus::New)
+        };
+        let has_doubts = preview.lines.iter().any(|(line, status)| needs_decision(line, *status));
+        // Leaving lines out can make the list fit.
+        let is_ready = (has_doubts || (guests > 0 && obstacle.is_none()))
             && !preview.lines.iter().any(|(_line, status)| status.is_invalid());
         let rows = preview.lines.into_iter().map(|(line, status)| PreviewRow {
             number: line.number,
+            decision: needs_decision(&line, status).then(|| DecisionView::new(form, line.number)),
             similar: similar.get(&line.number).map(|name| localizer.with("guests-similar", "name", name)),
             name: line.name,
             email: line.email,
@@ -243,7 +280,8 @@ impl PreviewView {
                 ""
             },
         });
-        let names = ["guests", "place", "reason"].into_iter().filter(|_name| is_ready);
+        let fields =
+            [("guests", pasted_text(form)), ("place", form.get("place")), ("reason", form.get("reason"))];
         Self {
             rows: rows.collect(),
             summary: format!(
@@ -253,7 +291,10 @@ impl PreviewView {
             ),
             obstacle,
             has_other_quantities: !preview.listed_quantities.is_empty(),
-            fields: names.map(|name| (name, form.get(name))).collect(),
+            has_doubts,
+            ignored: (!preview.ignored.is_empty())
+                .then(|| localizer.with("guests-ignored", "parts", &preview.ignored.join(" · "))),
+            fields: if is_ready { fields.into() } else { Vec::new() },
         }
     }
 }

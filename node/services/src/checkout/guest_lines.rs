@@ -1,23 +1,25 @@
-//! Parses a pasted guest list, with one guest per line.
+//! Parses one typed line of a guest list.
 //!
 //! A line has a name, and optionally a quantity and an e-mail address. Tabs, commas and semicolons separate columns.
 
+use marquee_formats::numbers::parse_integer_cell;
 use marquee_state::sanitize::normalize_text;
 
-/// The words of a spreadsheet's header row, in all languages of the site.
-const HEADER_WORDS: &str = "name first last surname guest guests quantity qty tickets email e-mail mail \
-    vorname nachname gast gäste anzahl karten nombre apellido apellidos invitado invitados cantidad entradas correo";
 /// Words that may follow a quantity.
-const UNIT_WORDS: &str = "ticket tickets guest guests people pax \
+pub(super) const UNIT_WORDS: &str = "ticket tickets tix comp comps guest guests friend friends people ppl pax \
     karte karten gast gäste person personen entrada entradas persona personas invitado invitados";
-/// The words that mean one to five companions after "plus".
-const COMPANION_WORDS: [&str; 5] = [
-    "one guest eins gast begleitung uno una invitado acompañante",
-    "two zwei dos",
-    "three drei tres",
-    "four vier cuatro",
-    "five fünf cinco",
-];
+/// Words that introduce a number of companions.
+pub(super) const PLUS_WORDS: &str = "+ plus más";
+/// Words that introduce a companion or another guest.
+pub(super) const AND_WORDS: &str = "& and with und mit y con";
+/// Words for one companion without a name.
+pub(super) const COMPANION_WORDS: &str =
+    "guest partner friend wife husband gast begleitung partnerin invitado invitada acompañante pareja";
+/// The numbers from one to five.
+const NUMBER_WORDS: [&str; 5] =
+    ["one eins uno una", "two zwei dos", "three drei tres", "four vier cuatro", "five fünf cinco"];
+/// A larger number in a typed line may be a date, a table or a seat.
+const PLAUSIBLE_QUANTITY_MAX: u16 = 9;
 
 /// An unvalidated entry of a guest list.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -30,6 +32,8 @@ pub struct GuestLine {
     pub quantity: Option<u16>,
     /// Empty if the line has none.
     pub email: String,
+    /// Whether the pasted line may mean something else, such as another quantity, several guests or a heading.
+    pub is_doubtful: bool,
 }
 
 impl GuestLine {
@@ -37,48 +41,46 @@ impl GuestLine {
     #[must_use]
     pub fn new(number: usize, name: &str, quantity: u16, email: &str) -> Self {
         let name = normalize_text(name).split_whitespace().collect::<Vec<_>>().join(" ");
-        Self { number, name, quantity: Some(quantity), email: email.trim().to_owned() }
+        Self { number, name, quantity: Some(quantity), email: email.trim().to_owned(), is_doubtful: false }
     }
 }
 
-/// Returns an entry for each line that is neither blank nor a header row.
-pub fn parse(text: &str) -> impl Iterator<Item = GuestLine> {
-    let lines = text.split('\n').zip(1..).filter(|(line, _number)| !is_blank_or_header(line));
-    lines.map(|(line, number)| parse_line(number, line))
-}
-
-fn is_blank_or_header(line: &str) -> bool {
-    let mut words = line.split(|letter: char| letter.is_whitespace() || "\",;".contains(letter));
-    // "Guest" alone can be meant as a name.
-    let has_columns = line.contains(['\t', ',', ';']) || line.trim().eq_ignore_ascii_case("name");
-    words.all(|word| word.is_empty() || (has_columns && is_one_of(HEADER_WORDS, word)))
-}
-
-fn is_one_of(words: &str, word: &str) -> bool {
+/// Returns whether the space-separated `words` contain `word`, ignoring its case.
+pub(super) fn is_one_of(words: &str, word: &str) -> bool {
     let word = word.to_lowercase();
     words.split(' ').any(|known| known == word)
 }
 
-fn parse_line(number: usize, line: &str) -> GuestLine {
+pub(super) fn parse_line(number: usize, line: &str) -> GuestLine {
     let mut name = String::new();
     let mut emails = Vec::new();
     let mut quantities = Vec::new();
     let mut separator = " ";
+    let mut is_doubtful = line.trim_end().ends_with(':');
     for column in without_list_marker(line.trim()).split_inclusive(['\t', ',', ';']) {
-        let text = column.trim_end_matches([',', ';']).trim().trim_matches('"');
+        let text = without_decoration(column.trim_end_matches([',', ';']).trim().trim_matches('"'));
         let (found, words): (Vec<&str>, Vec<&str>) = text.split_whitespace().partition(|word| is_email(word));
         emails.extend(found.into_iter().map(|email| email.trim_matches(['<', '>', '(', ')'])));
-        let text = words.join(" ");
+        let mut text = words.join(" ");
+        let is_name_complete = name.trim().contains(' ') || (!name.is_empty() && !quantities.is_empty());
         if text.contains(|letter: char| letter.is_ascii_digit()) && is_number_column(&words) {
             quantities.push(parse_quantity(&text));
-        } else if !text.is_empty() {
+            text.clear();
+        } else if let Some((rest, quantity)) = split_marked_quantity(&text) {
+            quantities.push(quantity);
+            text = rest;
+        }
+        if !text.is_empty() {
+            // The column may be a note or another guest.
+            is_doubtful |= is_name_complete && separator == " ";
             name = format!("{name}{separator}{text}");
         }
         // "Ruiz, Ana" keeps its comma, and a spreadsheet's columns are joined by a space.
         separator = if column.ends_with(',') && !name.is_empty() { ", " } else { " " };
     }
-    let split = split_companions(&name).or_else(|| split_quantity(&name, quantities.is_empty()));
-    if let Some((rest, quantity)) = split {
+    if quantities.is_empty()
+        && let Some((rest, quantity)) = split_quantity(&name, true)
+    {
         name = rest;
         quantities.push(quantity);
     }
@@ -87,19 +89,30 @@ fn parse_line(number: usize, line: &str) -> GuestLine {
         [only] => only,
         _ => None,
     };
-    let name = name.trim_matches(|letter| " -–:,".contains(letter));
-    GuestLine { quantity, ..GuestLine::new(number, name, 1, &emails.join(" ")) }
+    is_doubtful |= quantity.is_some_and(|quantity| quantity > PLAUSIBLE_QUANTITY_MAX);
+    let name = name.trim_matches(|letter| " -–:,|".contains(letter));
+    GuestLine { quantity, is_doubtful, ..GuestLine::new(number, name, 1, &emails.join(" ")) }
 }
 
-/// Removes a bullet, or a number as in "3. Ana".
+/// Removes a bullet, or a number as in "3. Ana". In "3 - Ana", any number but 1 may be the quantity.
 fn without_list_marker(line: &str) -> &str {
+    if let Some(rest) = ["•", "1 - ", "1 – "].into_iter().find_map(|marker| line.strip_prefix(marker)) {
+        return rest;
+    }
     let Some((first, rest)) = line.split_once(char::is_whitespace) else { return line };
     let is_number = first.strip_suffix(['.', ')']).is_some_and(|digits| digits.parse::<u16>().is_ok());
-    if is_number || ["-", "–", "*", "•"].contains(&first) { rest } else { line }
+    if is_number || ["-", "–", "—", "*", "·", "◦"].contains(&first) { rest } else { line }
+}
+
+/// Removes the exclamation marks and emoji that follow a final number.
+fn without_decoration(text: &str) -> &str {
+    let is_symbol = |letter: char| letter >= '\u{2000}' && !letter.is_alphanumeric();
+    let bare = text.trim_end_matches(|letter: char| "!. ".contains(letter) || is_symbol(letter));
+    if bare.ends_with(|letter: char| letter.is_ascii_digit()) { bare } else { text }
 }
 
 /// A handle such as "@ana" is part of a name.
-fn is_email(word: &str) -> bool {
+pub(super) fn is_email(word: &str) -> bool {
     word.trim_start_matches(['(', '@']).contains('@')
 }
 
@@ -110,26 +123,34 @@ fn is_number_column(words: &[&str]) -> bool {
 }
 
 /// Parses "3", "3x", "x 3", "(3)", "3 tickets" or "+2", which all mean three tickets.
-fn parse_quantity(text: &str) -> Option<u16> {
+pub(super) fn parse_quantity(text: &str) -> Option<u16> {
     let words: Vec<&str> = text.split(' ').filter(|word| !is_one_of(UNIT_WORDS, word)).collect();
     let text = words.join(" ");
     let text = text.trim_matches(['(', ')', '[', ']', 'x', 'X', '×', ' ']);
     match text.strip_prefix('+') {
         Some(companions) => companions.trim().parse::<u16>().ok()?.checked_add(1),
-        None => text.parse().ok(),
+        None => parse_integer_cell(text, "quantity"),
     }
 }
 
-/// Splits companions in words, such as "plus one" or "+ guest", off the end of a name. The quantity includes the guest.
+/// Splits a quantity that cannot be part of a name, such as "+1", "2x" or "and guest", off a text.
+pub(super) fn split_marked_quantity(text: &str) -> Option<(String, Option<u16>)> {
+    split_companions(text).or_else(|| split_quantity(text, false))
+}
+
+/// Splits companions in words, such as "plus one" or "and guest", off the end of a text. The quantity includes the guest.
 fn split_companions(text: &str) -> Option<(String, Option<u16>)> {
-    let spaced = text.trim_end_matches(')').replace('+', " + ");
+    let spaced = text.trim_end_matches([')', '!', '.']).replace('+', " + ");
     let words: Vec<&str> = spaced.split_whitespace().collect();
-    let plus = words.iter().rposition(|word| is_one_of("+ plus más", word.trim_start_matches('(')))?;
+    let is_in = |known: &str, word: &str| is_one_of(known, word.trim_start_matches('('));
+    let plus = words.iter().rposition(|word| is_in(PLUS_WORDS, word) || is_in(AND_WORDS, word))?;
     let (number, units) = words[plus + 1..].split_first()?;
-    let index = COMPANION_WORDS.iter().position(|known| is_one_of(known, number))?;
+    // In "Ana and Una", the last word is a name.
+    let counted = NUMBER_WORDS.iter().position(|known| is_one_of(known, number));
+    let counted = counted.filter(|_index| is_in(PLUS_WORDS, words[plus]));
+    let index = if is_one_of(COMPANION_WORDS, number) { 0 } else { counted? };
     let name = words[..plus].join(" ").trim_end_matches(['(', ' ']).to_owned();
-    let is_quantity = !name.is_empty() && units.iter().all(|word| is_one_of(UNIT_WORDS, word));
-    is_quantity.then_some((name, u16::try_from(index + 2).ok()))
+    units.iter().all(|word| is_one_of(UNIT_WORDS, word)).then_some((name, u16::try_from(index + 2).ok()))
 }
 
 /// Splits a quantity off a name. A plain number counts only at the end, and only if `may_be_plain`, because names such
@@ -172,6 +193,14 @@ mod tests {
             ("Bob Lee (Plus two guests)", "Bob Lee", Some(3), ""),
             ("Bob Lee plus 2", "Bob Lee", Some(3), ""),
             ("Bob Lee, + guest", "Bob Lee", Some(2), ""),
+            ("Bob Lee and guest", "Bob Lee", Some(2), ""),
+            ("Bob Lee + partner", "Bob Lee", Some(2), ""),
+            ("Bob Lee 2 tix", "Bob Lee", Some(2), ""),
+            ("Bob Lee +1! 🙏", "Bob Lee", Some(2), ""),
+            ("1 - Bob Lee +1", "Bob Lee", Some(2), ""),
+            ("Bob Lee\t2.0", "Bob Lee", Some(2), ""),
+            ("Max Roy +1, photographer", "Max Roy, photographer", Some(2), ""),
+            ("Ana and Una", "Ana and Una", Some(1), ""),
             ("Radio Plus One Team", "Radio Plus One Team", Some(1), ""),
             ("Ana Ruiz, 3", "Ana Ruiz", Some(3), ""),
             ("Ana Ruiz - 3", "Ana Ruiz", Some(3), ""),
@@ -196,11 +225,5 @@ mod tests {
             let parsed = parse_line(1, line);
             assert_eq!((&*parsed.name, parsed.quantity, &*parsed.email), (name, quantity, email), "{line}");
         }
-    }
-
-    #[test]
-    fn blank_lines_and_headers_are_skipped_but_counted() {
-        let lines: Vec<_> = parse("Name\tQty\tE-mail\r\n\r\n\t\t\nGuest").map(|line| line.number).collect();
-        assert_eq!(lines, [4]);
     }
 }

@@ -1,6 +1,6 @@
 //! Reads and extends a performance's [guest list](marquee_ledger::checkout::guest_list), on the venue's home node.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use marquee_cluster::replica::Failure;
 use marquee_compile_once::compile_once;
@@ -14,8 +14,10 @@ use marquee_ledger::{Command, FatalError, Order, OrderId, Outcome, PerformanceId
 use marquee_state::accounts::EmailAddress;
 use marquee_state::organizations::Permission;
 use marquee_state::partition::Partition;
+use marquee_state::sales_index::SalesIndex;
 
 use super::guest_lines::GuestLine;
+use super::guest_text;
 use crate::box_office::read_ledger;
 use crate::context::quotas::Quotas;
 use crate::holds::use_cases::seat_problem;
@@ -45,6 +47,10 @@ pub struct ListedGuest {
 pub struct NewGuests {
     /// The entries. More than [`MAX_GUESTS`] are rejected.
     pub lines: Vec<GuestLine>,
+    /// The titles, column headings and totals of a pasted table that were not read.
+    pub ignored: Vec<String>,
+    /// The numbers of the lines that the caller leaves out.
+    pub left_out: BTreeSet<usize>,
     /// The id of a general-admission area.
     pub area: Option<String>,
     /// The name of a section. Without an area or a section, guests get seats, or else the first area.
@@ -62,6 +68,8 @@ pub enum LineStatus {
     Listed,
     /// Skipped, because an earlier line has the guest.
     Repeated,
+    /// Skipped, because the caller decided so.
+    LeftOut,
     /// The name is missing or too long.
     InvalidName,
     /// The quantity is unreadable, 0, or more than an order can have.
@@ -75,6 +83,8 @@ pub enum LineStatus {
 pub struct GuestPreview {
     /// Every line with its effect.
     pub lines: Vec<(GuestLine, LineStatus)>,
+    /// See [`NewGuests::ignored`].
+    pub ignored: Vec<String>,
     /// The number of tickets that the new guests need.
     pub tickets: u32,
     /// The free and withheld tickets of the area, or the hall's free seats.
@@ -98,11 +108,26 @@ impl ListedGuest {
 impl NewGuests {
     /// Reads no more of `lines` than it takes to find that there are too many.
     pub fn new(lines: impl Iterator<Item = GuestLine>, reason: String) -> Self {
-        Self { lines: lines.take(MAX_GUESTS + 1).collect(), area: None, section: None, reason }
+        let lines = lines.take(MAX_GUESTS + 1).collect();
+        Self { lines, ignored: Vec::new(), left_out: BTreeSet::new(), area: None, section: None, reason }
+    }
+
+    /// Reads a pasted list, which has one guest per line and may have a header row.
+    #[must_use]
+    pub fn from_text(text: &str, reason: String) -> Self {
+        let (lines, ignored) = guest_text::parse(text);
+        Self { ignored, ..Self::new(lines.into_iter(), reason) }
     }
 }
 
 impl GuestPreview {
+    /// Returns the numbers of the lines that would be added, although they may have been misread.
+    pub fn doubtful_lines(&self) -> impl Iterator<Item = usize> {
+        let doubtful =
+            self.lines.iter().filter(|(line, status)| line.is_doubtful && *status == LineStatus::New);
+        doubtful.map(|(line, _status)| line.number)
+    }
+
     /// Takes the [`list`] that the lines were checked against, which saves reading the orders again.
     ///
     /// # Errors
@@ -125,6 +150,7 @@ impl LineStatus {
             Self::New => "new",
             Self::Listed => "listed",
             Self::Repeated => "repeated",
+            Self::LeftOut => "left_out",
             Self::InvalidName => "invalid_name",
             Self::InvalidQuantity => "invalid_quantity",
             Self::InvalidEmail => "invalid_email",
@@ -139,7 +165,7 @@ impl LineStatus {
 
     const fn fault(self) -> Option<&'static str> {
         match self {
-            Self::New | Self::Listed | Self::Repeated => None,
+            Self::New | Self::Listed | Self::Repeated | Self::LeftOut => None,
             Self::InvalidName => Some("the name is missing or too long"),
             Self::InvalidQuantity => Some("the quantity must be one number that fits into an order"),
             Self::InvalidEmail => Some("the e-mail address is invalid"),
@@ -147,7 +173,7 @@ impl LineStatus {
     }
 }
 
-/// Returns a performance's guests in alphabetical order. It reads all orders of the performance.
+/// Returns a performance's guests in alphabetical order.
 ///
 /// # Errors
 /// If the caller may not view the performance's orders.
@@ -168,8 +194,7 @@ pub async fn list_canceled(
     performance: PerformanceId,
 ) -> Result<Vec<ListedGuest>, Problem> {
     authorize_performance(context, Permission::ViewOrders, performance)?;
-    let (mut guests, _newest) =
-        load(context, performance, |order| order.is_comp() && count_lost_tickets(order) > 0).await?;
+    let (mut guests, _newest) = load(context, performance, |order| count_lost_tickets(order) > 0).await?;
     for guest in &mut guests {
         guest.tickets = count_lost_tickets(&guest.order);
     }
@@ -228,7 +253,9 @@ pub async fn preview(
         let quantity = u32::from(line.quantity.unwrap_or(0));
         let same = listed.iter().filter(|guest| is_same_guest(&guest.order.buyer, &person));
         let listed_quantity: usize = same.map(|guest| guest.tickets).sum();
-        let status = if !(1..=NAME_CHARS_MAX).contains(&line.name.chars().count()) {
+        let status = if new.left_out.contains(&line.number) {
+            LineStatus::LeftOut
+        } else if !(1..=NAME_CHARS_MAX).contains(&line.name.chars().count()) {
             LineStatus::InvalidName
         } else if !(1..=quantity_max).contains(&quantity) {
             LineStatus::InvalidQuantity
@@ -256,6 +283,7 @@ pub async fn preview(
     }
     Ok(GuestPreview {
         lines,
+        ignored: new.ignored,
         tickets,
         available,
         listed_quantities,
@@ -380,34 +408,44 @@ fn secret_for(secret: Secret, line: &GuestLine) -> Secret {
     Secret(u128::from_be_bytes(bytes))
 }
 
-/// Returns the buyers of the orders that `is_listed` accepts in alphabetical order, and the performance's newest order.
+/// Returns the buyers of the comps that `is_listed` accepts in alphabetical order, and the performance's newest order.
 async fn load(
     context: &RequestContext,
     performance: PerformanceId,
     is_listed: fn(&Order) -> bool,
 ) -> Result<(Vec<ListedGuest>, Option<OrderId>), Failure> {
     let replica = context.replica().clone();
-    let read = move || read_ledger(&replica, |ledger| read_guests(ledger, performance, is_listed));
+    let read = move || -> Result<_, Failure> {
+        let snapshot = replica.snapshot()?;
+        let ledger = snapshot.ledger()?;
+        let mut guests = Vec::new();
+        for order in read_comps(&snapshot.sales_index()?, &ledger, performance)?.into_iter().filter(is_listed)
+        {
+            guests.push(read_guest(&ledger, order)?);
+        }
+        guests.sort_by_cached_key(|guest| guest.order.buyer.name.to_lowercase());
+        let newest = ledger.newest_performance_order(performance)?;
+        Ok((guests, newest))
+    };
     tokio::task::spawn_blocking(read).await.map_err(|_stopped| Failure::Stopping)?
 }
 
-fn read_guests(
+/// While the index is being built, this reads all orders of the performance.
+fn read_comps(
+    index: &SalesIndex,
     ledger: &Reader<'_>,
     performance: PerformanceId,
-    is_listed: fn(&Order) -> bool,
-) -> Result<(Vec<ListedGuest>, Option<OrderId>), FatalError> {
-    let mut guests: Vec<ListedGuest> = Vec::new();
-    let mut newest = None;
+) -> Result<Vec<Order>, FatalError> {
+    if let Some(ids) = index.comps(performance)? {
+        return ids.into_iter().filter_map(|id| ledger.order(id).transpose()).collect();
+    }
+    let mut comps = Vec::new();
+    let mut after = None;
     loop {
-        let orders = ledger.performance_orders(performance, newest, ORDER_BATCH_SIZE)?;
-        let Some(last) = orders.last() else {
-            guests.sort_by_cached_key(|guest| guest.order.buyer.name.to_lowercase());
-            return Ok((guests, newest));
-        };
-        newest = Some(last.id);
-        for order in orders.into_iter().filter(is_listed) {
-            guests.push(read_guest(ledger, order)?);
-        }
+        let orders = ledger.performance_orders(performance, after, ORDER_BATCH_SIZE)?;
+        let Some(last) = orders.last() else { return Ok(comps) };
+        after = Some(last.id);
+        comps.extend(orders.into_iter().filter(Order::is_comp));
     }
 }
 

@@ -6,6 +6,8 @@ mod comps;
 pub(crate) mod decline_limit;
 pub mod guest_lines;
 pub mod guest_list;
+mod guest_table;
+mod guest_text;
 mod held_checkout;
 mod submission;
 pub mod use_cases;

@@ -9,8 +9,8 @@ use marquee_ledger::{OfficeId, OrganizationId, VenueId};
 use marquee_pages::operations::demo::{CLUB_EMAIL, CLUB_KEY, MUSEUM_EMAIL, MUSEUM_KEY, venue_by_key};
 use marquee_server::node::Node;
 use marquee_services::catalog::capacity::{AreaEdit, change_capacity, editable_performances};
+use marquee_services::checkout::guest_list;
 use marquee_services::checkout::guest_list::NewGuests;
-use marquee_services::checkout::{guest_lines, guest_list};
 use marquee_services::door::scanning;
 use marquee_services::{Problem, RequestContext};
 use marquee_state::accounts::Role;
@@ -98,7 +98,7 @@ async fn add_guests(context: &RequestContext, night: &Arc<Performance>) -> Resul
     }
     let withheld = AreaEdit::new(None, None, Some(WITHHELD_TICKETS));
     change_capacity(context, None, std::slice::from_ref(night), vec![withheld]).await?;
-    let guests = NewGuests::new(guest_lines::parse(GUESTS), String::new());
+    let guests = NewGuests::from_text(GUESTS, String::new());
     let preview = guest_list::preview(context, night.id, guests).await?;
     guest_list::add(context, None, random_secret(), night.id, &preview).await.map(drop)
 }

@@ -24,12 +24,22 @@ async fn pasted_guests_are_previewed_added_once_and_removed() {
         assert_eq!(rejected.status, status, "{}", body_text(&rejected));
         assert_eq!(invalid_fields(&rejected).len(), usize::from(status == 422));
     }
-    let lines = ("guests", "<b>Zoë</b> +1\r\n\r\n3 x Ben\r\nben");
+    let table = "\tName\tPlus ones\tTable\n1\tAna\t1\t12\n2\tCy & Di";
+    let undecided = browser.submit(&page, &at, &[("guests", table), ("confirm", "yes")]).await;
+    assert_eq!(undecided.status, 422, "{}", body_text(&undecided));
+    assert!(body_text(&undecided).contains("2 new guests · 3 tickets"), "{}", body_text(&undecided));
+    assert_eq!(element_text(&undecided, "guest-doubtful"), "Check this line");
+    assert!(element_text(&undecided, "guests-ignored").ends_with("Table"));
+    let checked = organizer.post(&api, json!({"text": table, "dry_run": true})).await;
+    assert_eq!([&checked["doubtful_lines"], &checked["ignored"]], [&json!([3]), &json!(["Table"])]);
+
+    let lines = ("guests", "<b>Zoë</b> & co +1\r\n\r\n3 x Ben\r\nben\r\nBand:");
     let preview = browser.submit_once(&page, &at, &[lines]).await;
-    assert!(body_text(&preview).contains("2 new guests · 5 tickets"), "{}", body_text(&preview));
+    assert!(body_text(&preview).contains("3 new guests · 6 tickets"), "{}", body_text(&preview));
     assert!(!body_text(&preview).contains("<b>Zoë"));
     assert_eq!(organizer.get(&api).await["items"], json!([]), "nothing is booked yet");
-    let added = browser.submit(&preview, &at, &[lines, ("confirm", "yes")]).await;
+    let decided = [lines, ("line-1", "add"), ("line-5", "skip"), ("confirm", "yes")];
+    let added = browser.submit(&preview, &at, &decided).await;
     assert_eq!(expect_redirect(&added), format!("{at}?added=2"));
     let changed = browser.submit_once(&page, &at, &[("guests", "Ben, 4")]).await;
     assert!(body_text(&changed).contains("Already on the list with 3 tickets"), "{}", body_text(&changed));

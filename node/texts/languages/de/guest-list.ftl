@@ -16,9 +16,15 @@ guests-status-new = Neu
 guests-similar = Möglicherweise dieselbe Person wie { $name }
 guests-status-listed = Schon auf der Liste
 guests-status-repeated = Doppelt, übersprungen
+guests-status-left-out = Weglassen
 guests-status-invalid-name = Name fehlt oder ist zu lang
 guests-status-invalid-quantity = Anzahl unklar oder zu hoch
 guests-status-invalid-email = Ungültige E-Mail-Adresse
+guests-doubtful = Zeile prüfen
+guests-doubts = Die markierten Zeilen könnten eine andere Anzahl, mehrere Gäste oder eine Überschrift meinen. Entscheiden Sie für jede Zeile, oder korrigieren Sie die Liste und öffnen Sie die Vorschau erneut. Verwenden Sie in einer Tabelle die Überschriften „Name“ und „Tickets“ oder „Begleitung“.
+guests-decide = Auswählen…
+guests-decide-add = Wie angezeigt hinzufügen
+guests-ignored = Diese Titel, Spalten und Summen wurden nicht gelesen: { $parts }
 guests-listed-with = Schon auf der Liste: { $tickets }
 guests-quantities-kept = Die Anzahl bei Gästen auf der Liste ändert sich nicht. Für weniger Tickets stornieren Sie einige in der Bestellung des Gastes. Für mehr ergänzen Sie eine Zeile mit einem anderen Namen, oder nutzen Sie dieses Formular mit der E-Mail-Adresse des Gastes:
 guests-too-few-tickets = { $count ->
@@ -27,6 +33,7 @@ guests-too-few-tickets = { $count ->
    *[other] Es sind nur noch { $count } Tickets übrig. Kürzen Sie die Liste, oder stellen Sie mehr Tickets bereit.
 }
 guests-fault-lines = Korrigieren Sie die in der Vorschau markierten Zeilen.
+guests-fault-undecided = Wählen Sie für jede markierte Zeile, ob sie hinzugefügt oder weggelassen wird.
 guests-fault-count = Geben Sie 1 bis { $most } Gäste auf einmal ein.
 guests-fault-tickets = Fügen Sie höchstens { $most } Tickets auf einmal hinzu.
 guests-added = { $count ->

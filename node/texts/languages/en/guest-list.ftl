@@ -16,9 +16,15 @@ guests-status-new = New
 guests-similar = Possible duplicate of { $name }
 guests-status-listed = Already on the list
 guests-status-repeated = Duplicate, skipped
+guests-status-left-out = Leave out
 guests-status-invalid-name = Name missing or too long
 guests-status-invalid-quantity = Quantity unclear or too high
 guests-status-invalid-email = Invalid e-mail address
+guests-doubtful = Check this line
+guests-doubts = The marked lines may mean another quantity, several guests or a heading. Decide on each one, or correct the list and preview it again. In a spreadsheet, use the headings “Name” and “Tickets” or “Plus ones”.
+guests-decide = Choose…
+guests-decide-add = Add as shown
+guests-ignored = These titles, columns and totals were not read: { $parts }
 guests-listed-with = Already on the list with { $tickets }
 guests-quantities-kept = The quantities of listed guests do not change. For fewer tickets, cancel some in the guest’s order. For more, add a line with a different name, or use this form with the guest’s e-mail address:
 guests-too-few-tickets = { $count ->
@@ -27,6 +33,7 @@ guests-too-few-tickets = { $count ->
    *[other] Only { $count } tickets are left. Shorten the list, or make more tickets available.
 }
 guests-fault-lines = Correct the lines that the preview marks.
+guests-fault-undecided = Add or leave out each line that the preview marks.
 guests-fault-count = Enter between 1 and { $most } guests at a time.
 guests-fault-tickets = Add at most { $most } tickets at a time.
 guests-added = { $count ->

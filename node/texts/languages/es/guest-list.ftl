@@ -16,9 +16,15 @@ guests-status-new = Nuevo
 guests-similar = Posible duplicado de { $name }
 guests-status-listed = Ya está en la lista
 guests-status-repeated = Duplicado, se omite
+guests-status-left-out = Omitir
 guests-status-invalid-name = Falta el nombre o es muy largo
 guests-status-invalid-quantity = Cantidad dudosa o muy alta
 guests-status-invalid-email = Correo electrónico no válido
+guests-doubtful = Revise esta línea
+guests-doubts = Las líneas marcadas pueden indicar otra cantidad, varios invitados o un encabezado. Decida sobre cada una, o corrija la lista y vuelva a abrir la vista previa. En una hoja de cálculo, use los encabezados «Nombre» y «Entradas» o «Acompañantes».
+guests-decide = Elegir…
+guests-decide-add = Añadir como se muestra
+guests-ignored = No se han leído estos títulos, columnas y totales: { $parts }
 guests-listed-with = Ya está en la lista con { $tickets }
 guests-quantities-kept = Las cantidades de los invitados de la lista no cambian. Para reducirlas, cancele entradas en el pedido del invitado. Para aumentarlas, añada una línea con otro nombre, o use este formulario con el correo electrónico del invitado:
 guests-too-few-tickets = { $count ->
@@ -27,6 +33,7 @@ guests-too-few-tickets = { $count ->
    *[other] Solo quedan { $count } entradas. Acorte la lista o habilite más entradas.
 }
 guests-fault-lines = Corrija las líneas marcadas en la vista previa.
+guests-fault-undecided = Añada u omita cada línea marcada en la vista previa.
 guests-fault-count = Indique entre 1 y { $most } invitados cada vez.
 guests-fault-tickets = Añada como máximo { $most } entradas cada vez.
 guests-added = { $count ->

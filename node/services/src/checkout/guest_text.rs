@@ -1,0 +1,170 @@
+//! Reads a pasted guest list as a [table](super::guest_table) or as [typed lines](super::guest_lines), and marks the
+//! lines that may have been misread.
+
+use marquee_formats::table::is_totals_word;
+use marquee_ledger::checkout::guest_list::MAX_GUESTS;
+use marquee_state::sanitize::{normalize_to_ascii, strip_invisible};
+
+use super::guest_lines::{
+    AND_WORDS, COMPANION_WORDS, GuestLine, PLUS_WORDS, UNIT_WORDS, is_email, is_one_of, parse_line,
+};
+use super::guest_table;
+
+/// Enough lines to find that a list is too long.
+const LINES_MAX: usize = MAX_GUESTS + 1;
+/// Words of headings and spelled-out quantities, which a name rarely has.
+const DOUBTFUL_WORDS: &str = "list guestlist name names table seat family two three four five / | \
+    liste gästeliste tisch familie zwei drei vier lista mesa familia tres cuatro";
+/// This many ascending numbers at the start of the lines are row numbers, and no coincidence of quantities.
+const NUMBERED_LINES_MIN: usize = 4;
+
+/// Returns the guests, and the parts of a table that were not read.
+pub(super) fn parse(text: &str) -> (Vec<GuestLine>, Vec<String>) {
+    let text = normalize(text);
+    let (mut lines, ignored) =
+        guest_table::read(&text, LINES_MAX).unwrap_or_else(|| (read_lines(&text), Vec::new()));
+    // One comma is usual in a list of names such as "Ruiz, Ana". Elsewhere, it may separate two guests.
+    let with_comma = lines.iter().filter(|line| line.name.contains(',')).count();
+    let commas_max = usize::from(with_comma > 2 && 2 * with_comma > lines.len());
+    for line in &mut lines {
+        line.is_doubtful |= line.name.matches(',').count() > commas_max || is_doubtful_name(&line.name);
+    }
+    (lines, ignored)
+}
+
+/// Removes invisible characters except tabs, and converts digits and the signs around quantities to ASCII.
+fn normalize(text: &str) -> String {
+    let visible = text.split('\t').map(strip_invisible).collect::<Vec<_>>().join("\t");
+    let mut normalized = String::with_capacity(visible.len());
+    for letter in visible.chars() {
+        if !letter.is_ascii() && (letter.is_numeric() || "＋，；（）".contains(letter)) {
+            normalized.push_str(&normalize_to_ascii(&letter.to_string()));
+        } else {
+            normalized.push(letter);
+        }
+    }
+    normalized
+}
+
+/// Reads a list that has no header row.
+fn read_lines(text: &str) -> Vec<GuestLine> {
+    let is_blank = |line: &str| line.chars().all(|letter| letter.is_whitespace() || "\",;".contains(letter));
+    let rows: Vec<(&str, usize)> = text
+        .lines()
+        .map(without_chat_prefix)
+        .zip(1..)
+        .filter(|(line, _number)| !is_blank(line) && !guest_table::is_name_heading(line))
+        .take(LINES_MAX)
+        .collect();
+    let leading: Vec<u16> =
+        rows.iter().filter_map(|(line, _number)| Some(split_leading_number(line)?.0)).collect();
+    let ascends = leading.len() > 1 && leading.is_sorted_by(|one, next| one < next);
+    let is_numbered = ascends && (leading.len() >= NUMBERED_LINES_MIN || leading == [1, 2, 3]);
+    let has_digit = |line: &str| line.contains(|letter: char| letter.is_ascii_digit());
+    let mut lines = Vec::new();
+    for (index, (line, number)) in rows.iter().copied().enumerate() {
+        let unnumbered = split_leading_number(line).map(|(_count, rest)| rest);
+        let mut guest = parse_line(number, unnumbered.filter(|_rest| is_numbered).unwrap_or(line));
+        let may_be_numbered = ascends && !is_numbered && unnumbered.is_some();
+        let may_be_header = index == 0
+            && line.trim().contains('\t')
+            && !has_digit(line)
+            && rows.get(1).is_some_and(|(next, _number)| has_digit(next));
+        guest.is_doubtful |= may_be_numbered || may_be_header;
+        lines.push(guest);
+    }
+    lines
+}
+
+/// Removes the time and the sender from a copied chat message, as in "[17:02, 08/01/2027] Kim: Ana +1".
+fn without_chat_prefix(line: &str) -> &str {
+    let stamped = line.strip_prefix('[').and_then(|rest| rest.split_once("] "));
+    let message =
+        stamped.filter(|(time, _rest)| time.contains(':')).and_then(|(_time, rest)| rest.split_once(": "));
+    message.map_or(line, |(_sender, text)| text)
+}
+
+/// Splits off a number that may be the row's or a quantity, unlike those of "3. Ana" and "3 x Ana".
+fn split_leading_number(line: &str) -> Option<(u16, &str)> {
+    let is_separator = |letter: char| letter.is_whitespace() || ",;:-–".contains(letter);
+    let (digits, rest) = line.trim_start().split_once(is_separator)?;
+    let rest = rest.trim_start_matches(is_separator);
+    let word = rest.split_whitespace().next()?;
+    let is_quantity = digits.starts_with('+') || is_one_of("x ×", word) || is_one_of(UNIT_WORDS, word);
+    if is_quantity { None } else { Some((digits.parse().ok()?, rest)) }
+}
+
+/// Returns whether a name looks like a quantity, several people or a heading.
+fn is_doubtful_name(name: &str) -> bool {
+    let is_doubtful_word = |word: &str| {
+        let word = word.trim_matches(['(', ')', ',', '!']);
+        let lists = [UNIT_WORDS, PLUS_WORDS, AND_WORDS, COMPANION_WORDS, DOUBTFUL_WORDS];
+        is_email(word) || lists.into_iter().any(|words| is_one_of(words, word))
+    };
+    name.contains(|letter: char| letter.is_numeric() || "+&:;?➕".contains(letter))
+        || is_totals_word(name)
+        || name.split(' ').any(is_doubtful_word)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Returns each guest as "name=quantity", with a question mark if the line is doubtful.
+    fn read(text: &str) -> String {
+        let describe = |line: &GuestLine| {
+            let mark = if line.is_doubtful { "?" } else { "" };
+            format!("{}={}{mark}", line.name, line.quantity.unwrap_or(0))
+        };
+        parse(text).0.iter().map(describe).collect::<Vec<_>>().join(" | ")
+    }
+
+    #[test]
+    fn the_header_decides_what_a_column_means() {
+        for (text, guests) in [
+            ("Name\tPlus ones\nAna\t1\nBen\t2\nCy\t", "Ana=2 | Ben=3 | Cy=1"),
+            ("Guest;+1\r\nAna;yes\r\nBen;no\r\nCy;Di Fox", "Ana=2 | Ben=1 | Cy=2?"),
+            ("#\tName\tTable\n1\tAna\t12\n2\tBen +1\t4", "Ana=1 | Ben=2"),
+            ("\u{feff}last_name,first_name,Phone,Qty\nRuiz,Ana,+1 555 0100,2.0", "Ana Ruiz=2"),
+            ("Name\tTickets\tPlus ones\nAna\t2\t1\nBen\t1\t1", "Ana=2 | Ben=1?"),
+            ("Name\tGuests\nAna\t2\nBen\t", "Ana=2? | Ben=1"),
+            ("Name\tHow many\nAna\t2", "Ana=1?"),
+            ("Name\tNotes\nAna\tbrings +1\nBen\tpress", "Ana=1? | Ben=1"),
+            ("Name,Tickets\nAna,2,3", "Ana=2?"),
+            ("Name\nAna, 2\nGast, Peter", "Ana=2 | Gast, Peter=1?"),
+        ] {
+            assert_eq!(read(text), guests, "{text}");
+        }
+    }
+
+    #[test]
+    fn titles_other_columns_and_totals_are_reported() {
+        let text =
+            "Friday\t\t\nName\tTickets\tNotes\tEmail address\n\t\nAna\t2\tdrums\ta@example.com\nTotal\t2";
+        let (lines, ignored) = parse(text);
+        assert_eq!(lines, [GuestLine::new(4, "Ana", 2, "a@example.com")]);
+        assert_eq!(ignored, ["Friday", "Notes", "Total"]);
+    }
+
+    #[test]
+    fn a_list_without_a_header_is_read_right_or_marked() {
+        for (text, guests) in [
+            ("1\tAna\n2\tBen\t2\n3\tCy", "Ana=1 | Ben=2 | Cy=1"),
+            ("4 - Ana\n5 - Ben\n7 - Cy\n8 - Di +1", "Ana=1 | Ben=1 | Cy=1 | Di=2"),
+            ("1\tAna\n2\tBen", "Ana=1? | Ben=2?"),
+            ("2\tAna\n1\tBen", "Ana=2 | Ben=1"),
+            ("1 x Ana\n2 x Ben\n3 x Cy", "Ana=1 | Ben=2 | Cy=3"),
+            ("•\u{2060}  \u{2060}Ana\rBen ＋１\r\nCy +1\u{200e}", "Ana=1 | Ben=2 | Cy=2"),
+            ("[17:02, 08/01/2027] Kim: Ana +1", "Ana=2"),
+            ("Ruiz, Ana\nLee, Ben +1\nFox, Cy", "Ruiz, Ana=1 | Lee, Ben=2 | Fox, Cy=1"),
+            ("Who\tHow many\nAna\t2", "Who How many=1? | Ana=2"),
+            ("Ana\t2\tdrums", "Ana drums=2?"),
+            ("Friday 15\nBand:\nTotal 5", "Friday=15? | Band=1? | Total=5?"),
+            ("Ana +1, Ben, Cy", "Ana, Ben, Cy=2?"),
+            ("Ana + Ben\nCy & Di\nEd and Flo", "Ana + Ben=1? | Cy & Di=1? | Ed and Flo=1?"),
+            ("Ana two tickets\n2 Ben", "Ana two tickets=1? | 2 Ben=1?"),
+        ] {
+            assert_eq!(read(text), guests, "{text}");
+        }
+    }
+}
