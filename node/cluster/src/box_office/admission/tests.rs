@@ -65,7 +65,7 @@ fn send(command: impl RegisteredCommand) -> RpcRequest {
 
 #[test]
 fn a_confined_box_office_may_add_no_record_but_an_erased_person() {
-    let person = ErasedPersonRecord { seller: marquee_ledger::OrganizationId(1), hash: 2, day: 3 }.name();
+    let person = ErasedPersonRecord { seller: OrganizationId(1), hash: 2, day: 3 }.name();
     for (name, expected_version, value, is_admitted) in [
         (person.clone(), 0, "", true),
         (person.clone(), 1, "", false),
