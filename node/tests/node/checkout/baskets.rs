@@ -178,7 +178,7 @@ async fn a_guest_types_a_code_and_an_answer_once_and_retries_a_declined_card() {
     assert_shows(&submit(&mut browser, &page, &changes, &fields).await, 200, &["applies to 1 of", "$88.00"]);
     let (third, page) = add(&mut browser, &format!("/performances/{}", show.performance), ONE_SEAT).await;
     assert_shows(&page, 200, &["applies to 2 of", "$124.00"]);
-    assert_eq!(body_text(&page).matches("Your diet").count(), 1);
+    assert_eq!(body_text(&page).matches("Your diet</label>").count(), 1);
 
     let checkout = format!("/checkout/{third}");
     let holds = field_value(&page, "holds");
