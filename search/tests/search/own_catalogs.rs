@@ -10,9 +10,9 @@ use marquee_search::query::{Query, QueryLanguage, Scope, Sort};
 
 use crate::queries::test_query;
 
-/// Returns an event that starts in a week, on a Wednesday morning.
+/// Returns an event that starts in an hour, on a Wednesday.
 fn event(id: u128, kind: Kind, title: &str) -> Document {
-    let starts = vec![test_query("").now + 168.hours()];
+    let starts = vec![test_query("").now + 1.hour()];
     Document { starts, ..Document::new(DocumentKey::event_at_venue(id, 1), kind, title) }
 }
 

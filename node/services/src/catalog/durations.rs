@@ -74,7 +74,8 @@ impl CatalogWriter {
         let known = self.replica.catalog_cache().read().event_or_draft(event).cloned();
         let Some(known) = known else { return Ok(()) };
         let mut action = Action::UpdateEvent { event, version: None, facts: known.facts.clone() };
-        let is_owner = self.by.operator || known.stamp.owner == self.by.account;
+        let seller = Resource::Event(event).organization(&self.replica.catalog_cache().read());
+        let is_owner = self.by.operator || seller == Some(self.organization());
         if is_owner && self.check_action(&mut action).is_ok() {
             self.apply_duration(event).await?;
         }

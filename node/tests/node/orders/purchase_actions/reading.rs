@@ -68,7 +68,8 @@ pub(super) fn page_text(page: &TestResponse) -> String {
 /// Returns the markup of each element with this test id, from the end of that attribute to its closing tag.
 fn elements<'p>(page: &'p TestResponse, test_id: &str) -> Vec<&'p str> {
     let html = body_text(page);
-    let mark = format!("data-testid=\"{test_id}\"");
+    // Without the space, it would also match a selector in the page's styles.
+    let mark = format!(" data-testid=\"{test_id}\"");
     let element = |(at, _mark): (usize, &str)| {
         let name = html[..at].rsplit('<').next().unwrap().split_whitespace().next().unwrap();
         let rest = &html[at + mark.len()..];

@@ -76,12 +76,10 @@ async fn a_venue_that_moved_to_a_box_office_is_exported_once_and_only_while_that
     name_seller(&cluster, bystander).await;
     let moved = Box::pin(cluster.put_on_sale(1)).await;
     let earlier_code = buy(&cluster, &moved, 0).await;
-    Box::pin(add_with_area(&cluster, &moved)).await;
     Box::pin(cluster.move_venue(&moved, 3)).await;
     buy(&cluster, &moved, 1).await;
     let other = Box::pin(cluster.put_on_sale_in(2, 1)).await;
     buy(&cluster, &other, 0).await;
-    Box::pin(add_with_area(&cluster, &other)).await;
 
     let backup = Backup::of(cluster.town.app(1)).await;
     let export = backup.export(SELLER).await;
