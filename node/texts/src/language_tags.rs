@@ -29,7 +29,7 @@ impl<'t> LanguageTag<'t> {
         while !parents.get().language.is_unknown() {
             let parent = parents.get();
             let mut id = LanguageIdentifier::from((parent.language, parent.script, parent.region));
-            LocaleExpander::new_common().maximize(&mut id);
+            LocaleExpander::new_extended().maximize(&mut id);
             ancestry.push(id);
             parents.step();
         }
