@@ -95,7 +95,7 @@ pub(super) fn parse_line(number: usize, line: &str) -> GuestLine {
 }
 
 /// Removes a bullet, or a number as in "3. Ana". In "3 - Ana", any number but 1 may be the quantity.
-fn without_list_marker(line: &str) -> &str {
+pub(super) fn without_list_marker(line: &str) -> &str {
     if let Some(rest) = ["•", "1 - ", "1 – "].into_iter().find_map(|marker| line.strip_prefix(marker)) {
         return rest;
     }

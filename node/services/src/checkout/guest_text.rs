@@ -1,20 +1,28 @@
 //! Reads a pasted guest list as a [table](super::guest_table) or as [typed lines](super::guest_lines), and marks the
 //! lines that may have been misread.
 
+use marquee_formats::numbers::parse_integer_cell;
 use marquee_formats::table::is_totals_word;
 use marquee_ledger::checkout::guest_list::MAX_GUESTS;
 use marquee_state::sanitize::{normalize_to_ascii, strip_invisible};
 
 use super::guest_lines::{
     AND_WORDS, COMPANION_WORDS, GuestLine, PLUS_WORDS, UNIT_WORDS, is_email, is_one_of, parse_line,
+    without_list_marker,
 };
 use super::guest_table;
 
 /// Enough lines to find that a list is too long.
 const LINES_MAX: usize = MAX_GUESTS + 1;
-/// Words of headings and spelled-out quantities, which a name rarely has.
-const DOUBTFUL_WORDS: &str = "list guestlist name names table seat family two three four five / | \
-    liste gästeliste tisch familie zwei drei vier lista mesa familia tres cuatro";
+/// Words of column headings and spelled-out quantities, which a name rarely has.
+const DOUBTFUL_WORDS: &str = "name names who me yes table seat row subtotal family couple kids children \
+    two three four five six tisch platz reihe familie kinder zwei drei vier mesa fila familia dos tres cuatro";
+/// Words of titles and section headings.
+const TITLE_WORDS: &str = "list guestlist tonight tomorrow night evening matinee show concert premiere \
+    band crew staff press media vip vips artists sponsors \
+    monday tuesday wednesday thursday friday saturday sunday fri sat \
+    liste gästeliste heute abend konzert presse montag dienstag mittwoch donnerstag freitag samstag sonntag \
+    lista hoy noche concierto estreno banda prensa lunes martes miércoles jueves viernes sábado domingo";
 /// This many ascending numbers at the start of the lines are row numbers, and no coincidence of quantities.
 const NUMBERED_LINES_MIN: usize = 4;
 
@@ -23,13 +31,19 @@ pub(super) fn parse(text: &str) -> (Vec<GuestLine>, Vec<String>) {
     let text = normalize(text);
     let (mut lines, ignored) =
         guest_table::read(&text, LINES_MAX).unwrap_or_else(|| (read_lines(&text), Vec::new()));
-    // One comma is usual in a list of names such as "Ruiz, Ana". Elsewhere, it may separate two guests.
+    // A comma is usual in a list of names such as "Ruiz, Ana". Elsewhere, it may separate two guests.
     let with_comma = lines.iter().filter(|line| line.name.contains(',')).count();
-    let commas_max = usize::from(with_comma > 2 && 2 * with_comma > lines.len());
+    let has_inverted_names = with_comma > 2 && 2 * with_comma > lines.len();
     for line in &mut lines {
-        line.is_doubtful |= line.name.matches(',').count() > commas_max || is_doubtful_name(&line.name);
+        let may_be_several = line.name.contains(',') && !(has_inverted_names && is_inverted_name(&line.name));
+        line.is_doubtful |= may_be_several || is_doubtful_name(&line.name);
     }
     (lines, ignored)
+}
+
+/// Accepts "Ruiz, Ana María", but not "Ana Ruiz, Ben Lee".
+fn is_inverted_name(name: &str) -> bool {
+    name.matches(',').count() == 1 && name.split(',').any(|part| !part.trim().contains(' '))
 }
 
 /// Removes invisible characters except tabs, and converts digits and the signs around quantities to ASCII.
@@ -58,22 +72,42 @@ fn read_lines(text: &str) -> Vec<GuestLine> {
         .collect();
     let leading: Vec<u16> =
         rows.iter().filter_map(|(line, _number)| Some(split_leading_number(line)?.0)).collect();
-    let ascends = leading.len() > 1 && leading.is_sorted_by(|one, next| one < next);
-    let is_numbered = ascends && (leading.len() >= NUMBERED_LINES_MIN || leading == [1, 2, 3]);
-    let has_digit = |line: &str| line.contains(|letter: char| letter.is_ascii_digit());
+    let is_numbered = leading.is_sorted_by(|one, next| one < next)
+        && (leading.len() >= NUMBERED_LINES_MIN || leading == [1, 2, 3]);
     let mut lines = Vec::new();
     for (index, (line, number)) in rows.iter().copied().enumerate() {
-        let unnumbered = split_leading_number(line).map(|(_count, rest)| rest);
-        let mut guest = parse_line(number, unnumbered.filter(|_rest| is_numbered).unwrap_or(line));
-        let may_be_numbered = ascends && !is_numbered && unnumbered.is_some();
-        let may_be_header = index == 0
-            && line.trim().contains('\t')
-            && !has_digit(line)
-            && rows.get(1).is_some_and(|(next, _number)| has_digit(next));
-        guest.is_doubtful |= may_be_numbered || may_be_header;
+        let (text, may_be_row_number) = match split_leading_number(line) {
+            Some((_count, rest)) if is_numbered => (rest, false),
+            Some((count, _rest)) => (line, count > 1),
+            None => (line, false),
+        };
+        let mut guest = parse_line(number, text);
+        guest.is_doubtful |= may_be_row_number || has_number_cell(text) || may_be_heading(&rows, index);
         lines.push(guest);
     }
     lines
+}
+
+/// Without a header row, a plain number in a spreadsheet's cell may be the tickets, the companions, a table or a seat.
+fn has_number_cell(line: &str) -> bool {
+    let is_number = |cell: &str| {
+        !cell.contains('+') && parse_integer_cell::<u16>(cell.trim_matches('"'), "quantity").is_some()
+    };
+    line.split(['\t', ';']).any(is_number)
+}
+
+/// Returns whether a line is laid out as a title or as an unknown header row. Each row has its line number.
+fn may_be_heading(rows: &[(&str, usize)], index: usize) -> bool {
+    let [(line, number), (next, next_number), rest @ ..] = &rows[index..] else { return false };
+    let is_item =
+        |text: &str| without_list_marker(text.trim()) != text.trim() || split_leading_number(text).is_some();
+    let has_digit = |text: &str| text.contains(|letter: char| letter.is_ascii_digit());
+    let has_cells = |text: &str| text.trim().contains('\t');
+    let precedes_items = !is_item(line) && is_item(next);
+    let precedes_table = has_cells(next) && (!has_cells(line) || (has_digit(next) && !has_digit(line)));
+    let is_set_apart =
+        *next_number > number + 1 && rest.first().is_some_and(|(_line, third)| *third == next_number + 1);
+    precedes_items || (index == 0 && (precedes_table || is_set_apart))
 }
 
 /// Removes the time and the sender from a copied chat message, as in "[17:02, 08/01/2027] Kim: Ana +1".
@@ -98,11 +132,11 @@ fn split_leading_number(line: &str) -> Option<(u16, &str)> {
 fn is_doubtful_name(name: &str) -> bool {
     let is_doubtful_word = |word: &str| {
         let word = word.trim_matches(['(', ')', ',', '!']);
-        let lists = [UNIT_WORDS, PLUS_WORDS, AND_WORDS, COMPANION_WORDS, DOUBTFUL_WORDS];
-        is_email(word) || lists.into_iter().any(|words| is_one_of(words, word))
+        let lists = [UNIT_WORDS, PLUS_WORDS, AND_WORDS, COMPANION_WORDS, DOUBTFUL_WORDS, TITLE_WORDS];
+        is_email(word) || is_totals_word(word) || lists.into_iter().any(|words| is_one_of(words, word))
     };
-    name.contains(|letter: char| letter.is_numeric() || "+&:;?➕".contains(letter))
-        || is_totals_word(name)
+    name.contains(|letter: char| letter.is_numeric() || "+&/|:;?*#=➕".contains(letter))
+        || !name.contains(char::is_alphabetic)
         || name.split(' ').any(is_doubtful_word)
 }
 
@@ -149,15 +183,23 @@ mod tests {
     #[test]
     fn a_list_without_a_header_is_read_right_or_marked() {
         for (text, guests) in [
-            ("1\tAna\n2\tBen\t2\n3\tCy", "Ana=1 | Ben=2 | Cy=1"),
+            ("1\tAna\n2\tBen\t2\n3\tCy", "Ana=1 | Ben=2? | Cy=1"),
             ("4 - Ana\n5 - Ben\n7 - Cy\n8 - Di +1", "Ana=1 | Ben=1 | Cy=1 | Di=2"),
             ("1\tAna\n2\tBen", "Ana=1? | Ben=2?"),
-            ("2\tAna\n1\tBen", "Ana=2 | Ben=1"),
+            ("2, Ana\n1, Ben", "Ana=2? | Ben=1"),
+            ("Ana\t4\nBen;1\nCy\t+1\nDi, 3", "Ana=4? | Ben=1? | Cy=2 | Di=3"),
+            ("Friday night\nAna\n\nPress\nBen\n___", "Friday night=1? | Ana=1 | Press=1? | Ben=1 | ___=1?"),
+            ("Hamlet\n\nAna\nBen", "Hamlet=1? | Ana=1 | Ben=1"),
+            ("Ana\n\nBen\n\nCy", "Ana=1 | Ben=1 | Cy=1"),
+            ("Hamlet\n- Ana\nFaust\n1. Ben", "Hamlet=1? | Ana=1 | Faust=1? | Ben=1"),
+            ("Hamlet\t\nAna\tRuiz", "Hamlet=1? | Ana Ruiz=1"),
+            ("Ruiz, Ana\nFox, Cy\nDi Wu, Ed Roe", "Ruiz, Ana=1 | Fox, Cy=1 | Di Wu, Ed Roe=1?"),
+            ("Ana w/ Ben\nCy/Di\nGrand total 3", "Ana w/ Ben=1? | Cy/Di=1? | Grand total=3?"),
             ("1 x Ana\n2 x Ben\n3 x Cy", "Ana=1 | Ben=2 | Cy=3"),
             ("•\u{2060}  \u{2060}Ana\rBen ＋１\r\nCy +1\u{200e}", "Ana=1 | Ben=2 | Cy=2"),
             ("[17:02, 08/01/2027] Kim: Ana +1", "Ana=2"),
             ("Ruiz, Ana\nLee, Ben +1\nFox, Cy", "Ruiz, Ana=1 | Lee, Ben=2 | Fox, Cy=1"),
-            ("Who\tHow many\nAna\t2", "Who How many=1? | Ana=2"),
+            ("Invitee\tHow many\nAna\t2", "Invitee How many=1? | Ana=2?"),
             ("Ana\t2\tdrums", "Ana drums=2?"),
             ("Friday 15\nBand:\nTotal 5", "Friday=15? | Band=1? | Total=5?"),
             ("Ana +1, Ben, Cy", "Ana, Ben, Cy=2?"),

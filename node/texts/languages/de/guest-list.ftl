@@ -3,7 +3,7 @@
 guests-title = Gästeliste
 guests-add = Gäste hinzufügen
 guests-lines = Gäste
-guests-lines-hint = Ein Gast pro Zeile, etwa „Ana Ruiz“, „Ana Ruiz +2“ oder „Ana Ruiz, 3“. Sie können aus einer Tabelle einfügen. Mit einer E-Mail-Adresse werden die Tickets verschickt.
+guests-lines-hint = Ein Gast pro Zeile, etwa „Ana Ruiz“, „Ana Ruiz +2“ oder „Ana Ruiz, 3“. Sie können eine Tabelle mit ihrer Kopfzeile einfügen. Mit einer E-Mail-Adresse werden die Tickets verschickt.
 guests-note = Notiz
 guests-preview = Vorschau
 guests-confirm = Auf die Gästeliste setzen

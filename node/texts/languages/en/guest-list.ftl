@@ -3,7 +3,7 @@
 guests-title = Guest list
 guests-add = Add guests
 guests-lines = Guests
-guests-lines-hint = One guest per line, such as “Ana Ruiz”, “Ana Ruiz +2” or “Ana Ruiz, 3”. You can paste from a spreadsheet. Add an e-mail address to send the tickets.
+guests-lines-hint = One guest per line, such as “Ana Ruiz”, “Ana Ruiz +2” or “Ana Ruiz, 3”. You can paste a spreadsheet with its header row. Add an e-mail address to send the tickets.
 guests-note = Note
 guests-preview = Preview
 guests-confirm = Add to the guest list

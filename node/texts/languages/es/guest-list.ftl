@@ -3,7 +3,7 @@
 guests-title = Lista de invitados
 guests-add = Añadir invitados
 guests-lines = Invitados
-guests-lines-hint = Un invitado por línea, como «Ana Ruiz», «Ana Ruiz +2» o «Ana Ruiz, 3». Puede pegar desde una hoja de cálculo. Añada un correo electrónico para enviar las entradas.
+guests-lines-hint = Un invitado por línea, como «Ana Ruiz», «Ana Ruiz +2» o «Ana Ruiz, 3». Puede pegar una hoja de cálculo con su fila de encabezados. Añada un correo electrónico para enviar las entradas.
 guests-note = Nota
 guests-preview = Vista previa
 guests-confirm = Añadir a la lista de invitados
