@@ -140,6 +140,8 @@ test("after a change of date, the first number leads to the current ticket and i
   await press(till, "Refund $30.00 to the card");
   await press(top(), "Refund $30.00 to the card");
   await top().waitFor({ state: "detached" });
+  await shows(till.getByTestId("last"), "$30.00 goes back to the card that paid online");
+  assert.doesNotMatch(await till.getByTestId("last").innerText(), /Cash/);
   await findAtDesk(number);
   await shows(desk.getByTestId("refund"), "$30.00");
 });

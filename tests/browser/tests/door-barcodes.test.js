@@ -85,6 +85,16 @@ test("the node is asked about a performance that has ended only if staff have se
   }
 });
 
+test("a refusal distinguishes a performance that has ended from a later one", async () => {
+  const { gate } = await openDoor({}, tableAt("2027-07-02T17:30+02:00"));
+  const refusal = async (performance) => {
+    const { ticket } = await gate.scan(ticketFor(performance), false);
+    return gate.lists.refusal(ticket?.performance_id, ticket?.starts_at);
+  };
+  assert.deepEqual([await refusal("matinee"), await refusal("next-month"), await refusal("unlisted")], ["ended", "other_date", "other_date"]);
+  assert.equal(gate.lists.refusal("unlisted", "2027-06-01T19:00Z"), "ended");
+});
+
 test("a later slot stays unused until staff confirm it", async () => {
   const { node, gate, scan } = await openDoor({}, tableAt("2027-07-02T13:50+02:00"));
   assert.deepEqual([await scan(ticketFor("evening")), node.scans, gate.unsent()], ["later", [], []]);

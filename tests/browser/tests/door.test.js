@@ -250,11 +250,21 @@ test("one tap checks in a whole booking, and guests are found by name, also offl
   await phone.button("Check out").nth(2).waitFor();
   const { y, height } = await phone.button("Undo last scan").boundingBox();
   assert.ok(y + height < phone.page.viewportSize().height, "the button is on the screen, although the list is longer");
-  phone.page.once("dialog", (dialog) => dialog.accept());
+  let question = "";
+  phone.page.once("dialog", (dialog) => {
+    question = dialog.message();
+    return dialog.accept();
+  });
   await phone.button("Undo last scan").click();
   await phone.page.getByText("The scan was undone").waitFor();
   await phone.button("Check out").nth(1).waitFor({ state: "detached" });
   assert.equal((await venue.count()).admitted, 1);
+  assert.match(question, new RegExp(`The Understudy · ${first.number}`));
+  const later = await venue.sell(2, venue.performance, "Lena Later");
+  await search(later.number);
+  await phone.page.getByTestId("found").getByText("for a different performance").waitFor();
+  assert.equal(await phone.page.getByRole("button", { name: "Check in" }).count(), 0);
+  assert.equal(await phone.page.getByTestId("undo-result").textContent(), "");
   await phone.button("Close").click();
 
   phone.wifi.state = "down";

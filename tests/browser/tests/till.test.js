@@ -405,14 +405,30 @@ test("a reservation is changed in a small window, found by its ticket, and refun
   await press(top(ada), "Payment approved");
   await shows(ada, "Reprint");
 
-  await press(ada, "Find booking");
-  const { code } = booking.tickets[0];
-  const [search] = await Promise.all([ada.waitForResponse(/q=MQ1/), top(ada).locator("[name=q]").pressSequentially(`${code}\n`)]);
+  await press(ada, "1");
+  await shows(ada.getByTestId("count"), "1 ticket");
+  const { code, id: scannedId } = booking.tickets[2];
+  const keyboard = await ada.context().newCDPSession(ada);
+  // As in the test of the card payment, timers are delayed during the scan.
+  const original = await ada.evaluateHandle(() => {
+    const { setTimeout } = window;
+    window.setTimeout = (callback, ms = 0, ...rest) => setTimeout(callback, ms + 5000, ...rest);
+    return { setTimeout };
+  });
+  const timestamp = Date.now() / 1000;
+  const scan = (key) => keyboard.send("Input.dispatchKeyEvent", { type: "keyDown", key, text: key.replace("Enter", "\r"), timestamp });
+  const [search] = await Promise.all([ada.waitForResponse(/q=MQ1/), ...[...code, "Enter"].map(scan)]);
+  await original.evaluate(({ setTimeout }) => void (window.setTimeout = setTimeout));
+  await ada.waitForFunction((scanned) => Date.now() / 1000 - scanned > 0.25, timestamp);
   assert.ok(!search.url().includes(code), "a code that admits is in no URL");
   await ada.locator("[data-testid=found] button:focus").press("Enter");
   await shows(top(ada), booking.number);
+  assert.equal(await top(ada).getByRole("checkbox", { checked: true }).getAttribute("name"), scannedId);
+  assert.equal(await top(ada).getByLabel("Scanned ticket").getAttribute("name"), scannedId);
+  assert.equal(await lines.count(), 1, "the basket is kept");
   for (const box of await top(ada).getByRole("checkbox").all()) await box.check();
   await press(ada, "Refund or exchange");
+  await lines.getByRole("button").click();
   await press(ada, "Refund $72.50 to the card");
   await ring(ada, "\n");
   await shows(top(ada), "Enter the amount as a refund");

@@ -95,6 +95,7 @@ export class Answer {
   #words({ result, reason = result, ticket, isRepeat }) {
     const replacement = reason === "cancelled" && ticket?.exchanged_for;
     if (replacement) return { title: t("door-exchanged"), advice: t("door-exchanged-advice", { ticket: replacement }) };
+    if (reason === "other_date") return verdictWords(this.#lists.refusal(ticket?.performance_id, ticket?.starts_at));
     return verdictWords(isRepeat ? "just_admitted" : reason, result);
   }
 

@@ -41,7 +41,7 @@ import { firstGenuine } from "./readings.js";
 /** @typedef {{code?: string, ticket_id?: string, companion_id?: string, key: string, gate: string, is_exit: boolean, performance_ids: string[]}} ScanForm */
 /** @typedef {{form: ScanForm, ticket: string, verdict: Verdict, atMs: number, together?: Passage[]}} Passage */
 /**
- * @typedef {{scans: {ticket: string, key: string}[], isExit: boolean, atMs: number}} LastScan
+ * @typedef {{scans: {ticket: string, key: string}[], isExit: boolean, atMs: number, title?: string, number?: string}} LastScan
  * The part of a passage that its undo needs. It is stored, so it has no name, and no code that would decrypt one.
  */
 /** @typedef {{ask: (form: ScanForm) => Promise<Verdict | undefined>, passages: Passage[]}} Batch Scans that share their requests and their undo. */
@@ -148,6 +148,8 @@ export class Gate extends EventTarget {
       scans: (passage.together ?? [passage]).map(({ ticket, form }) => ({ ticket, key: form.key })),
       isExit: passage.form.is_exit,
       atMs: passage.atMs,
+      title: passage.verdict.ticket?.title,
+      number: passage.verdict.ticket?.booking_number,
     };
     // If the write fails, the screen warns about the storage, and the undo works until a reload.
     return this.lists.amend({ lastScan }).catch(() => {});

@@ -173,6 +173,13 @@ export class Lists {
     return this.post.dates.filter((date) => isExit || admits(date)).map(({ id }) => id);
   }
 
+  /** @type {(id?: string, startsAt?: string) => "ended" | "other_date"} Why this door does not accept a performance. `startsAt` is for one that is no longer listed. */
+  refusal(id, startsAt) {
+    const date = this.post.dates.find((other) => other.id === id);
+    const endMs = Date.parse((date ? date.ends_at ?? date.admits_until : startsAt) ?? "");
+    return endMs > 0 && endMs <= this.clock.nowMs() ? "ended" : "other_date";
+  }
+
   /** @type {(date: Performance) => boolean} Whether a performance is today's, or is running. */
   #isCurrent({ starts_at, ends_at }) {
     const nowMs = this.clock.nowMs();

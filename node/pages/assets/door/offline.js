@@ -31,7 +31,7 @@ export async function decideAlone(lists, shown) {
   const decrypt = (/** @type {string} */ key) => bearerOf(key, (tag) => encryptedHolder(names.rows.get(claims.performance), tag));
   // A box office lists the seats of other nodes' codes under the ticket's id.
   const bearer = "seat" in claims ? claims.seat : ((await decrypt(code)) ?? (await decrypt(claims.ticket)));
-  const ticket = { title: date?.title, starts_at: date?.starts_at ?? new Date(claims.startsAtMs ?? 0).toISOString(), ...bearer };
+  const ticket = { performance_id: claims.performance, title: date?.title, starts_at: date?.starts_at ?? new Date(claims.startsAtMs ?? 0).toISOString(), ...bearer };
   if (!isAccepted) return { result: "refused", reason: "other_date", ticket };
   const manifest = manifests.rows.get(claims.performance);
   if (!manifest) return { result: "undecided", reason: "no_lists", ticket };

@@ -39,7 +39,7 @@ export class Scanning {
   #listAccessible = make("button", { type: "button", class: "link-button" }, t("door-accessible"));
   #menu = make("button", { class: "button quiet door-menu", "aria-label": t("door-settings"), onclick: () => this.#openSettings() }, icon("settings"));
   #undo = button(t("door-undo"), () => this.#undoLastScan());
-  /** The result of the last undo, shown until the next scan. */
+  /** The result of the last undo, shown until the next scan or search. */
   #undoNotice = make("p", { role: "status", "data-testid": "undo-result" });
   #screen = make("div", { class: "door-screen", "data-testid": "scanning" });
 
@@ -56,7 +56,7 @@ export class Scanning {
   /** @param {HTMLElement} main */
   async show(main) {
     const onCode = oncePerShowing((code, ...alternatives) => this.#scan(code, this.#isExit, alternatives));
-    const search = new Search(this.#gate, onCode, (found, isExit) => (found.length > 1 ? this.#scanAll(found) : this.#scan(found[0], isExit)));
+    const search = new Search(this.#gate, onCode, (found, isExit) => (found.length > 1 ? this.#scanAll(found) : this.#scan(found[0], isExit)), () => this.#undoNotice.replaceChildren());
     this.#search = search;
     this.#listAccessible.onclick = () => search.listAccessible();
     const expectsBarcodes = () => hasOldBarcodes(this.#gate.lists);
@@ -119,7 +119,7 @@ export class Scanning {
     this.#undo.blur();
     const ticket = lastPassage?.verdict.ticket;
     const what = last.scans.length > 1 ? t("door-let-all-in") : dotted(ticket?.name, ticket?.place);
-    if (!confirm(t("door-undo-sure", { scan: dotted(last.isExit ? t("door-exit") : t("door-entry"), when(lists, last.atMs, "medium"), what) }))) return;
+    if (!confirm(t("door-undo-sure", { scan: dotted(last.isExit ? t("door-exit") : t("door-entry"), when(lists, last.atMs, "medium"), what, last.title, last.number) }))) return;
     try {
       await this.#gate.undo(last);
       this.#undoNotice.textContent = t("door-undone");

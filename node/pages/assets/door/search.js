@@ -8,7 +8,7 @@ import { findOldTicket } from "./barcodes.js";
 import { TICKET_NUMBER, TICKET_PREFIX } from "./codes.js";
 import { groupByLength } from "./downloads.js";
 import { Failed } from "./client.js";
-import { button, dotted, form, notice, when } from "./components.js";
+import { button, dotted, form, notice, verdictWords, when } from "./components.js";
 import { Keywords } from "./keywords.js";
 import { barcodeReadings } from "./readings.js";
 
@@ -27,6 +27,7 @@ export class Search {
   #lists;
   #onCode;
   #pass;
+  #onList;
   /** @type {Listing | undefined} */
   #shown;
   /** @type {HTMLElement} */
@@ -36,13 +37,15 @@ export class Search {
    * @param {Gate} gate
    * @param {import("./wedge.js").OnCode} onCode
    * @param {Pass} pass
+   * @param {() => unknown} onList called when staff open another list
    */
-  constructor(gate, onCode, pass) {
+  constructor(gate, onCode, pass, onList) {
     const { lists } = gate;
     this.#gate = gate;
     this.#lists = lists;
     this.#onCode = onCode;
     this.#pass = pass;
+    this.#onList = onList;
     const maySearch = lists.post.office.may_search;
     const label = maySearch ? t("door-search-label") : t("door-code-label");
     const input = make("input", {
@@ -70,6 +73,7 @@ export class Search {
 
   /** Lists the wheelchair spaces and companion seats that are sold or reserved for this door's performances. */
   listAccessible() {
+    this.#onList();
     return this.#show({ title: t("door-accessible"), read: () => this.#accessibleSeats(), isPrintable: true });
   }
 
@@ -81,6 +85,7 @@ export class Search {
 
   /** @param {string} words none closes the list */
   #find(words) {
+    this.#onList();
     scrollTo(0, 0);
     return this.#show(words ? { title: words, read: () => (this.#gate.isAlone ? this.#guests(words) : this.#bookings(words).catch(() => this.#guests(words))) } : undefined);
   }
@@ -152,11 +157,13 @@ export class Search {
 
   /** @param {Booking} booking */
   #card(booking) {
-    const notes = [booking.note, ...bookingNotes(booking, t("door-add-ons"))].filter(Boolean);
-    const rows = booking.tickets.map((ticket) => this.#row(booking, ticket));
+    const admits = this.#lists.accepted(false).includes(booking.performance_id);
+    const refusal = admits ? "" : verdictWords(this.#lists.refusal(booking.performance_id)).advice;
+    const notes = [refusal, booking.note, ...bookingNotes(booking, t("door-add-ons"))].filter(Boolean);
+    const rows = booking.tickets.map((ticket) => this.#row(booking, ticket, admits));
     const outside = booking.tickets.filter(({ is_valid, entries, exits }) => is_valid && entries <= exits);
     const card = this.#cardOf(dotted(booking.name, booking.number), booking.performance_id, notes, rows);
-    if (outside.length > 1) {
+    if (admits && outside.length > 1) {
       const count = make("strong", {}, t("door-outside", { count: outside.length }));
       card.lastChild?.before(make("div", { class: "door-bar" }, count, this.#button(t("door-let-all-in"), booking, outside, false)));
     }
@@ -183,12 +190,13 @@ export class Search {
       make("ul", { class: "door-rows" }, ...rows));
   }
 
-  /** @type {(booking: Booking, ticket: Ticket) => HTMLElement} */
-  #row(booking, ticket) {
+  /** @type {(booking: Booking, ticket: Ticket, admits: boolean) => HTMLElement} */
+  #row(booking, ticket, admits) {
     const { id, name, place, kind, is_valid, entries, exits } = ticket;
     const isInside = entries > exits;
     const act = this.#button(isInside ? t("door-let-out") : t("door-let-in"), booking, [ticket], isInside);
     act.setAttribute("aria-describedby", id);
+    act.hidden = !admits && !isInside;
     const details = dotted(name === booking.name ? "" : name, kind, isInside ? t("door-inside") : "");
     return make("li", { class: "door-bar" },
       make("p", { id }, place, make("small", { class: "soft" }, details)),

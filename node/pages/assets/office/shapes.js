@@ -79,6 +79,7 @@
  * @property {?number} card_due
  * @property {boolean} is_exchange_pending
  * @property {Booking} [booking]
+ * @property {number} [onlineRefund] added by the till, from the return's quote
  * @property {number} [gift_cards]
  * @property {number} [gift_cards_sold]
  * @property {Record<string, number>} [reversals]
@@ -101,6 +102,7 @@
  * @property {string} number
  * @property {string} performance_id
  * @property {string} [performanceLabel] added by the till's search
+ * @property {string} [scannedId] added by the till's search: the ticket that was searched for
  * @property {string} name
  * @property {string} [email]
  * @property {Contact} [contact]

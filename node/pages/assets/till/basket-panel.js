@@ -110,7 +110,8 @@ export class BasketPanel {
     this.last.replaceChildren(make("div", { class: "stack-s" },
       make("p", { class: "strong" }, receiptTitle(receipt)),
       handed ? make("p", { class: "till-figure good" }, make("span", {}, amount < 0 ? t("till-pay-out") : t("till-change")), money(handed, currency)) : null,
-      aside(money(amount, currency), tenderLabel(receipt), sold && purchaseNumber(receipt), usedWords(receipt), receipt.note),
+      receipt.onlineRefund ? notice("good", t("till-refunded-online", { amount: money(receipt.onlineRefund, currency) })) : null,
+      aside((amount !== 0 || !receipt.onlineRefund) && money(amount, currency), tenderLabel(receipt), sold && purchaseNumber(receipt), usedWords(receipt), receipt.note),
       row(receipt.card_due ? null : button(t("till-reprint"), reprint, { key: "P" }), sold && counter.till.may("void") ? button(t("till-void"), () => voidSale(counter, receipt), { key: "V" }) : null),
       ...receiptLines(counter, receipt)));
   }

@@ -78,7 +78,10 @@ export async function printDoorList({ connection, office }, date) {
 export function bookingEntry(counter, booking) {
   const valid = booking.tickets.filter((ticket) => ticket.is_valid);
   const owed = booking.owed + (booking.owed_at_till ?? 0);
-  const content = booking.card_product ? `${valid.length} × ${booking.card_product}` : `${tickets(valid.length)} · ${valid[0] && seatLabel(valid.find((ticket) => ticket.seat_kind) ?? valid[0])}`;
+  const place = valid[0] && seatLabel(valid.find((ticket) => ticket.seat_kind) ?? valid[0]);
+  // A hall without seats can have the same name as its only area.
+  const placeSuffix = booking.performanceLabel?.endsWith(` · ${place}`) ? "" : ` · ${place}`;
+  const content = booking.card_product ? `${valid.length} × ${booking.card_product}` : tickets(valid.length) + placeSuffix;
   const purchase = booking.purchase_details;
   const items = severalItems(booking);
   const current = valid.length === 0 && items.find((item) => !item.has_ended);
@@ -109,10 +112,13 @@ export function showBooking(counter, booking) {
   const takeBack = (/** @type {Ticket[]} */ chosen) => toBasket(counter, () => counter.basket.takeBack(booking, chosen));
   const hasValid = booking.tickets.some((ticket) => ticket.is_valid);
   const isOnlyTicket = booking.tickets.filter((ticket) => ticket.is_valid).length === 1;
+  const scanned = booking.tickets.find((ticket) => ticket.id === booking.scannedId);
   const hasNames = booking.tickets.some((ticket) => ticket.name !== booking.name);
   const boxes = booking.tickets.map(({ id, place, kind, name, price, entries, is_valid: isValid, is_exchanged: isExchanged }) => {
     const words = [...(booking.card_product ? [booking.card_product] : [place, kind]), money(price, booking.currency), hasNames && name, !isValid && invalidReason(booking, isExchanged), entries > 0 && t("till-used")];
-    return check(words.filter(Boolean).join(" · "), id, { disabled: !isValid || (entries > 0 && lacksUsed), checked: isOnlyTicket && isValid && entries === 0 });
+    const label = words.filter(Boolean).join(" · ");
+    const isScanned = id === scanned?.id;
+    return check(isScanned ? make("strong", {}, `${label} · ${t("till-scanned")}`) : label, id, { disabled: !isValid || (entries > 0 && lacksUsed), checked: (scanned ? isScanned : isOnlyTicket) && isValid && entries === 0 });
   });
   const takeChosen = () => {
     const chosen = booking.tickets.filter((_, nth) => boxes[nth].control.checked);

@@ -88,7 +88,7 @@ export class Counter {
     basket.date = chosen && this.isCurrentDay(chosen) && !this.#isOvertaken(chosen) ? chosen : this.#next;
     await attempt(this.desk, () => this.#carryOut(till.connection.resume(state.id), false));
     this.#showTill();
-    listenToKeys(() => this.panel.usualTender());
+    listenToKeys(() => this.panel.usualTender(), (code) => this.find.hidden || attempt(this.find, () => this.search(({ findBookings }) => findBookings(this, code))));
     till.watch();
   }
 
@@ -174,6 +174,8 @@ export class Counter {
   #done(answer, isFresh, askers) {
     for (const asker of askers) asker.close();
     const taken = "places" in answer ? answer : answer.sold;
+    // A receipt has only the till's own money, so the refund through the gateway comes from the quote.
+    if (!("places" in answer) && answer.returned && answer.returned.booking_id === this.basket.back?.booking.id) answer.onlineRefund = this.basket.quote?.online_refund;
     if ("places" in answer || answer.tender) {
       closeDialogs();
       this.endSale();

@@ -14,9 +14,10 @@ const BURST_GAP_MS = 200;
 /**
  * A key presses the button that names it in `aria-keyshortcuts`: in the topmost dialog, or else on the page.
  * @param {() => HTMLElement | undefined} usual the button for Enter, where that key means nothing else
+ * @param {(code: string) => unknown} onScan receives a code that was scanned while no dialog was open
  */
-export function listenToKeys(usual) {
-  siftLetters();
+export function listenToKeys(usual, onScan) {
+  siftLetters(onScan);
   document.addEventListener("keydown", (event) => {
     // An Enter that is held down would confirm the dialog that it opens.
     if (event.repeat && event.key === "Enter") event.preventDefault();
@@ -29,10 +30,12 @@ export function listenToKeys(usual) {
   });
 }
 
-function siftLetters() {
+/** @param {(code: string) => unknown} onScan */
+function siftLetters(onScan) {
   /** @type {string[]} */
   const held = [];
   let [letters, lastMs, timer, field, before] = [0, -Infinity, 0, typedInto(), ""];
+  let code = "";
   const release = () => {
     for (const letter of held.splice(0)) {
       // Unlike setting a value, this minds the selection and the length of any type of field.
@@ -49,7 +52,9 @@ function siftLetters() {
     if (letters >= BURST_MIN ? gapMs > BURST_GAP_MS : gapMs > GAP_MS || !isLetter) {
       release();
       [letters, field, before] = [0, typedInto(), typedInto()?.value ?? ""];
+      code = "";
     }
+    if (isLetter) code += event.key;
     // A booking's number may be scanned into the search.
     if (isLetter && field?.name !== "q") letters++;
     if (letters >= BURST_MIN) {
@@ -59,6 +64,10 @@ function siftLetters() {
       if (field && field.value !== before) {
         field.value = before;
         field.dispatchEvent(new Event("input", { bubbles: true }));
+      }
+      if (["Enter", "Tab"].includes(event.key)) {
+        if (code && !topDialog()) onScan(code);
+        code = "";
       }
     } else if (isLetter && (held.length > 0 || (takesShortcuts(event.key) && buttonFor(event.key)))) {
       event.preventDefault();

@@ -12,7 +12,7 @@ export function receiptTitle({ number, kind }) {
 /** Names the means of payment of a receipt, or of the basket that it completes. @param {Receipt} receipt */
 export function tenderLabel(receipt) {
   const { amount, tender, gift_cards: giftCards } = { ...receipt, ...receipt.basket };
-  const other = tender && (amount !== 0 || !giftCards) && texts.word("till-tender", tender);
+  const other = tender && (amount !== 0 || !(giftCards || receipt.kind === "return")) && texts.word("till-tender", tender);
   return [giftCards && t("till-sum-gift-cards"), other].filter(Boolean).join(" + ");
 }
 

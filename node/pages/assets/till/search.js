@@ -25,10 +25,10 @@ const TICKET_CODE = /(MQ1\.[\w-]{64})|^(S[\dA-F]{32})[\dA-F]{20}$/;
 /** Longer than a ticket's code. */
 const SEARCH_CHARS_MAX = 200;
 
-/** Finds purchases in all performances, starting with the selected one. Without search words, lists its bookings. @param {Counter} counter */
-export function findBookings(counter) {
+/** Finds purchases in all performances, starting with the selected one. Without search words, lists its bookings. @param {Counter} counter @param {string} [scanned] */
+export function findBookings(counter, scanned) {
   const { basket: { date } } = counter;
-  const search = field(counter.basket.hasSeats ? t("till-find-what") : t("till-find-what-no-seats"), "q", { hint: t("till-find-hint"), maxlength: SEARCH_CHARS_MAX });
+  const search = field(counter.basket.hasSeats ? t("till-find-what") : t("till-find-what-no-seats"), "q", { value: scanned, hint: t("till-find-hint"), maxlength: SEARCH_CHARS_MAX });
   const typed = () => withoutProof(search.querySelector("input").value.trim());
   const found = make("div", { class: "stack-s", "data-testid": "found" });
   let searches = 0;
@@ -53,7 +53,7 @@ export function findBookings(counter) {
     const further = pages.at(-1).next ? [aside(t("till-find-more")), button(t("till-find-further"), () => find(pages))] : [];
     // An imported card's code can be short. Trying every search as a code would use up the clerk's wrong codes.
     const asCard = count() === 0 && /\d/.test(q) && !q.includes("@") && !TICKET_CODE.test(q) ? button(t("till-find-as-card"), findCard) : null;
-    return [...results(counter, pages, () => find()), ...further, asCard];
+    return [...results(counter, pages, ticketId(q), () => find()), ...further, asCard];
   });
   const findCard = () => show(async () => {
     try {
@@ -74,7 +74,8 @@ export function findBookings(counter) {
     await (isCode ? findCard() : find());
     found.querySelector("button")?.focus();
   });
-  find();
+  if (scanned) search.querySelector("input").form.requestSubmit();
+  else find();
 }
 
 /** Opens the booking or reservation that has a seat in the selected performance. @param {Counter} counter @param {Place} seat */
@@ -97,6 +98,15 @@ function withoutProof(text) {
   return signed ?? series?.padEnd(text.length, "0") ?? text;
 }
 
+/** Returns the id of the ticket that a code stands for. Other text may be an id already. See `claimsOf` in door/codes.js. @param {string} text */
+function ticketId(text) {
+  const [, signed, series] = TICKET_CODE.exec(text) ?? [];
+  if (!signed && !series) return text.toLowerCase();
+  const bits = series ? BigInt(`0x${series.slice(1)}`)
+    : [...atob(signed.slice(4).replaceAll("-", "+").replaceAll("_", "/")).slice(5, 21)].reduce((sum, byte) => (sum << 8n) | BigInt(byte.charCodeAt(0)), 0n);
+  return `tkt_${bits.toString(32).padStart(26, "0").replace(/./g, (digit) => "0123456789abcdefghjkmnpqrstvwxyz"[parseInt(digit, 32)])}`;
+}
+
 /** Names have lowercase letters and no digits, and phone numbers have no letters. @param {string} text */
 function startsCode(text) {
   if (text.length <= 4 || !CODE_START.test(text) || TICKET_CODE.test(text)) return false;
@@ -104,8 +114,8 @@ function startsCode(text) {
   return /\d/.test(text) || /^\w{4}-\w{4}-/.test(text) || /^[A-Z]{16}$/.test(text);
 }
 
-/** Lists the exact matches, then the subscribers, then the similar names. @param {Counter} counter @param {Matches[]} pages @param {() => unknown} changed */
-function results(counter, pages, changed) {
+/** Lists the exact matches, then the subscribers, then the similar names. @param {Counter} counter @param {Matches[]} pages @param {string} scannedId @param {() => unknown} changed */
+function results(counter, pages, scannedId, changed) {
   const [{ subscribers = [], has_more_subscribers: hasMore, similar = [], similar_reservations: similarReservations = [] }] = pages;
   const links = new Set();
   // One entry stands for all reservations of a payment link, except those of canceled performances.
@@ -118,7 +128,7 @@ function results(counter, pages, changed) {
   };
   const entries = (/** @type {Pick<Matches, "items" | "reservations">} */ { reservations, items }) => [
     ...reservations.filter(isFirstOfLink).map((reservation) => reservationEntry(counter, reservation, changed)),
-    ...items.filter(isFirstOfPurchase).map((booking) => bookingEntry(counter, booking)),
+    ...items.filter(isFirstOfPurchase).map((booking) => bookingEntry(counter, { ...booking, scannedId })),
   ];
   const exact = pages.flatMap(entries);
   const section = (/** @type {string} */ id, /** @type {string} */ title, /** @type {HTMLElement[]} */ list) => (list.length > 0 ? make("section", { class: "stack-s", "data-testid": id }, make("h3", {}, title), lines(list, "")) : null);
