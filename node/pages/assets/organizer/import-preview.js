@@ -1,6 +1,7 @@
 /** Shows a file's first rows as they will be imported, its unused columns, and the cards that differ from it. */
 
 import { make } from "../elements.js";
+import { concessionName } from "../words.js";
 import { word } from "./import-form.js";
 
 /**
@@ -24,10 +25,16 @@ export function showUnusedColumns(columns, header, isOpen) {
     make("div", { class: "card stack" }, make("p", { class: "hint" }, word("unused-hint")), ...fields));
 }
 
+/** The API lists ticket types by key, one for each seat of a subscriber. @param {string} field @param {string} [text] */
+function cellText(field, text) {
+  if (!text) return "";
+  return field === "ticket_type" ? text.split(", ").map((key) => concessionName(key)).join(", ") : text;
+}
+
 /** @param {Sample[]} rows @returns {Node[]} */
 export function sampleTable(rows) {
   const fields = selects.filter(({ dataset }) => rows.some(({ cells }) => dataset.field in cells));
-  const body = rows.map(({ line, cells }) => [String(line), ...fields.map(({ dataset }) => cells[dataset.field] ?? "")]);
+  const body = rows.map(({ line, cells }) => [String(line), ...fields.map(({ dataset }) => cellText(dataset.field, cells[dataset.field]))]);
   return table("sample", [word("line"), ...fields.map(fieldLabel)], body);
 }
 

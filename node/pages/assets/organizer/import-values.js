@@ -1,6 +1,7 @@
 /** Lists a file's distinct values, such as its statuses, and collects the seller's targets for them. */
 
 import { make } from "../elements.js";
+import { concessionName } from "../words.js";
 import { word } from "./import-form.js";
 
 /** @typedef {{kind: string, value: string, rows: number, target?: string, labels: string[], choices: string[]}} Value */
@@ -86,6 +87,7 @@ function targetLabel({ kind, target, labels }) {
 /** @param {string} kind @param {string} choice */
 function choiceLabel(kind, choice) {
   if (kind === "status" || kind === "series") return word("as-valid");
+  if (kind === "product" || kind === "add_on") return concessionName(choice);
   return KEYWORD_KINDS.includes(kind) ? word(`target-${choice}`) : choice;
 }
 

@@ -42,12 +42,13 @@ pub(crate) struct ProblemText {
 
 impl ProblemView {
     pub(crate) fn new(problem: &Problem) -> Self {
+        let reported = problem.reported_kind();
         // The form is shown again with a fresh idempotency key, so the visitor can submit it once more.
-        let code = if problem.code() == kinds::KEY_REUSED.code { "sent-before" } else { problem.code() };
+        let code = if reported.code == kinds::KEY_REUSED.code { "sent-before" } else { reported.code };
         Self {
             kind: "bad",
             code,
-            title: problem.title(),
+            title: reported.title,
             words: problem.message(),
             is_search: false,
             translated_words: problem

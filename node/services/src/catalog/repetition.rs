@@ -24,6 +24,16 @@ pub struct Repetition {
     model: Option<Arc<Performance>>,
 }
 
+/// A general admission area of each new performance.
+pub struct RepeatedArea {
+    /// The area's name in the seat map.
+    pub name: String,
+    /// The number of tickets, including the withheld ones.
+    pub capacity: u32,
+    /// The number of tickets that are not on sale.
+    pub withheld: u32,
+}
+
 impl Repetition {
     /// Takes `performances` in the order of their starts.
     ///
@@ -118,12 +128,12 @@ impl Repetition {
         Ok(ids)
     }
 
-    /// Returns the name of each general admission area, with the capacity that the new performances get.
+    /// Returns the numbers that the new performances get in each general admission area.
     ///
     /// # Errors
     /// If the venue's leader does not respond.
     #[compile_once]
-    pub async fn capacities(&self, context: &RequestContext) -> Result<Vec<(String, u32)>, Problem> {
+    pub async fn capacities(&self, context: &RequestContext) -> Result<Vec<RepeatedArea>, Problem> {
         let Some(new) = self.performances.first() else { return Ok(Vec::new()) };
         let changes = self.read_model_capacity(context).await?.areas;
         let replica = context.replica();
@@ -133,8 +143,12 @@ impl Repetition {
         let Some(map) = replica.seat_map(hall.id, version)? else { return Ok(Vec::new()) };
         let mut capacities = Vec::new();
         for (index, area) in (0..=u16::MAX).zip(&map.areas) {
-            let own = changes.iter().find(|change| change.area == index).and_then(|change| change.capacity);
-            capacities.push((area.name.clone(), own.unwrap_or(area.capacity)));
+            let own = changes.iter().find(|change| change.area == index);
+            capacities.push(RepeatedArea {
+                name: area.name.clone(),
+                capacity: own.and_then(|change| change.capacity).unwrap_or(area.capacity),
+                withheld: own.and_then(|change| change.withheld).unwrap_or(0),
+            });
         }
         Ok(capacities)
     }

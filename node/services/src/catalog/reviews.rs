@@ -17,8 +17,6 @@ use crate::orders::account_lists::GROUP_TIMEOUT;
 
 /// The batch size for reading an account's orders.
 const ORDER_BATCH_SIZE: usize = 50;
-/// The default duration of an event, in minutes.
-const DEFAULT_DURATION_MINUTES: u32 = 120;
 const ACCOUNT_DELETED_MESSAGE: &str = "the account has been deleted";
 
 /// The reason a review operation failed.
@@ -166,11 +164,9 @@ async fn has_attended(replica: &Replica, account: AccountId, event: EventId) -> 
         let found = context.reachable_orders(here, &ids, GROUP_TIMEOUT).await;
         unavailable = unavailable.or(found.unavailable.first().copied());
         let index = replica.catalog_cache().read();
-        let lasts =
-            index.event(event).and_then(|event| event.facts.duration_min).unwrap_or(DEFAULT_DURATION_MINUTES);
         let is_over = |order: &marquee_ledger::Order| {
-            let starts_ms = index.performance(order.performance).map(|shown| shown.schedule.starts_at_ms);
-            starts_ms.is_some_and(|starts_ms| starts_ms + u64::from(lasts) * 60_000 <= replica.now_ms())
+            let end_ms = index.performance(order.performance).map(|shown| shown.schedule.occupied_until_ms());
+            end_ms.is_some_and(|end_ms| end_ms <= replica.now_ms())
         };
         let was_there = found.orders.iter().any(|(order, _receipt)| {
             order.event == event

@@ -273,6 +273,13 @@ impl Problem {
         words
     }
 
+    /// Returns the kind to report to the client. A temporary failure after a write has an unknown outcome.
+    #[must_use]
+    pub fn reported_kind(&self) -> &'static ProblemKind {
+        let is_in_doubt = self.status() == StatusCode::SERVICE_UNAVAILABLE && self.is_after_partial_write();
+        if is_in_doubt { kinds::OUTCOME_UNKNOWN } else { self.0.kind }
+    }
+
     /// Returns whether the kind's promise that nothing has changed holds only for the request's last command.
     fn is_after_partial_write(&self) -> bool {
         self.0.kind.advice.starts_with(NOT_PROCESSED) && request_writes::has_written()
@@ -294,9 +301,8 @@ impl Problem {
 impl IntoResponse for Problem {
     fn into_response(self) -> Response {
         let status = self.status();
-        let ProblemInner { kind, errors, members, retry_after, fate, .. } = &*self.0;
-        let is_in_doubt = status == StatusCode::SERVICE_UNAVAILABLE && self.is_after_partial_write();
-        let kind: &ProblemKind = if is_in_doubt { kinds::OUTCOME_UNKNOWN } else { kind };
+        let ProblemInner { errors, members, retry_after, fate, .. } = &*self.0;
+        let kind = self.reported_kind();
         let body = ProblemBody {
             r#type: ["/docs#problem-", kind.code].concat(),
             title: kind.title,

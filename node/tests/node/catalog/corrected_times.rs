@@ -64,6 +64,16 @@ async fn a_new_duration_reaches_the_performances_that_it_does_not_make_overlap()
     let confirmed = override_fields(&longer, &[("confirmed_warnings", &digest)]);
     expect_redirect(&browser.submit(&warned, &path, &confirmed).await);
     assert_eq!(minutes(), [90, 300]);
+    let week = browser.get("/organizer/calendar?from=2099-06-05").await;
+    assert!(body_text(&week).contains("Harbour Lights"), "{}", body_text(&week));
+    assert!(!body_text(&week).contains("Overlap"), "{}", body_text(&week));
+    let end =
+        marquee_formats::timestamps::format_timestamp(stored(&show, matinee).schedule.occupied_until_ms());
+    let feed = browser.get(&format!("/events/{}/calendar.ics", show.event)).await;
+    let line = format!("DTEND:{}", end.replace(['-', ':'], ""));
+    assert!(body_text(&feed).contains(&line), "{}", body_text(&feed));
+    let page = browser.get(&format!("/events/{}", show.event)).await;
+    assert!(body_text(&page).contains(r#""endDate":"2099-06-05T16:30:00"#), "{}", body_text(&page));
 
     let by = show.bearer(ORGANIZER, &[Role::Organizer]);
     for (version, duration, overlapping, expected) in

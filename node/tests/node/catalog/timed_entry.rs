@@ -308,6 +308,10 @@ async fn the_form_previews_a_line_per_day_and_can_change_only_the_window() {
 
     let preview = browser.submit(&form, &path, &fields).await;
     assert_eq!(element_text(&preview, "preview-count"), "31 performances will be created");
+    assert_eq!(
+        element_text(&preview, "preview-capacity"),
+        "Capacity of each new performance: 3. Withheld tickets: 1"
+    );
     assert_eq!(body_text(&preview).matches(" performances</li>").count(), 2);
     let create = field_value(&preview, "create");
     expect_redirect(

@@ -217,7 +217,10 @@ async fn a_failure_after_a_write_does_not_say_that_nothing_was_processed() {
                 Action::CreateVenue { number: None, key: Some("fox".to_owned()), facts: venue_facts("Fox") };
             let request = ActionRequest { by: Actor { account: ORGANIZER, operator: false }, action };
             _ = replica.submit_catalog(None, request).await.unwrap();
-            Problem::overloaded()
+            // A form that is shown again reads the kind in the handler.
+            let problem = Problem::overloaded();
+            let shown = problem.reported_kind().code;
+            problem.detail(format!("shown as {shown}"))
         };
         router.route("/writes", post(write_and_fail))
     })
@@ -226,6 +229,7 @@ async fn a_failure_after_a_write_does_not_say_that_nothing_was_processed() {
     for (code, says_not_processed) in [("outcome-unknown", false), ("overloaded", true)] {
         let problem = house.post("/writes", "{}").await.assert_problem(503, code);
         assert_eq!(problem.to_string().contains("not processed"), says_not_processed, "{problem}");
+        assert!(problem.to_string().contains(&format!("Shown as {code}")), "{problem}");
     }
     house.close().await;
 }

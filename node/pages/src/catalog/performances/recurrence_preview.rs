@@ -1,6 +1,6 @@
 //! The preview of the **Repeat** form: the new performances by month, their prices and their admission window.
 
-use marquee_services::catalog::repetition::Repetition;
+use marquee_services::catalog::repetition::{RepeatedArea, Repetition};
 use marquee_services::catalog::scheduling::SlotStatus;
 use marquee_texts::FormattedTime;
 use marquee_views::catalog::start_text::format_start;
@@ -55,7 +55,7 @@ impl RecurrencePreview {
         series: &Series,
         repetition: &Repetition,
         slots: &[SlotStatus],
-        capacities: &[(String, u32)],
+        capacities: &[RepeatedArea],
     ) -> Self {
         let new = series.with_status(slots, SlotStatus::Free).into_iter().map(|(schedule, variant)| Start {
             at_ms: schedule.starts_at_ms,
@@ -99,13 +99,19 @@ impl RecurrencePreview {
     }
 }
 
-fn describe_capacities(localizer: &Localizer, capacities: &[(String, u32)]) -> String {
-    let describe = |(name, capacity): &(String, u32)| {
-        let number = localizer.format_number(u64::from(*capacity));
-        if capacities.len() == 1 { number } else { format!("{number} ({name})") }
+fn describe_capacities(localizer: &Localizer, areas: &[RepeatedArea]) -> String {
+    let describe = |area: &RepeatedArea, count: u32| {
+        let number = localizer.format_number(u64::from(count));
+        if areas.len() == 1 { number } else { format!("{number} ({})", area.name) }
     };
-    let areas: Vec<String> = capacities.iter().map(describe).collect();
-    localizer.with("org-series-capacity", "capacity", &areas.join(" · "))
+    let capacities: Vec<String> = areas.iter().map(|area| describe(area, area.capacity)).collect();
+    let withheld: Vec<String> =
+        areas.iter().filter(|area| area.withheld > 0).map(|area| describe(area, area.withheld)).collect();
+    let text = localizer.with("org-series-capacity", "capacity", &capacities.join(" · "));
+    if withheld.is_empty() {
+        return text;
+    }
+    format!("{text}. {}: {}", localizer.t("capacity-withheld"), withheld.join(" · "))
 }
 
 fn group_by_month(localizer: &Localizer, hall: &SelectedHall, starts: &[Start<'_>]) -> Vec<MonthPreview> {

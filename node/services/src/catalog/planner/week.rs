@@ -26,7 +26,7 @@ pub struct Entry {
     pub event: Option<Arc<Event>>,
     /// The name of the price list that applies to the seller's own performance.
     pub price_list: Option<String>,
-    /// The end of the hall's reservation, or of the event if that has since become longer.
+    /// The end of the hall's reservation.
     pub ends_at_ms: u64,
     /// The time since the hall's previous performance ended, which is negative if they overlap. `None` if there is
     /// no previous one, or this one is canceled or shares its hall.
@@ -49,8 +49,7 @@ impl Planner {
                 .event_or_draft(performance.event)
                 .filter(|event| event.stamp.owner == self.seller().owner())
                 .cloned();
-            let length_ms = event.as_ref().map_or(0, |event| event.facts.length_ms());
-            let ends_at_ms = schedule.occupied_until_ms().max(schedule.starts_at_ms + length_ms);
+            let ends_at_ms = schedule.occupied_until_ms();
             let mut gap_ms = None;
             if is_scheduled && !schedule.shares_hall() {
                 let previous_ms = hall_ends_ms.get(&performance.hall).copied();
