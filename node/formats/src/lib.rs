@@ -33,6 +33,7 @@ mod json_document;
 mod json_node;
 pub mod jsonld;
 pub mod numbers;
+pub mod performance_end;
 pub mod pretix;
 mod sale_status;
 pub mod table;

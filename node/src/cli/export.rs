@@ -20,7 +20,6 @@ use marquee_state::catalog::EntityKind;
 use marquee_state::catalog::entity::{Event, Performance};
 use marquee_state::quoted::QuotedText;
 use marquee_views::catalog::availability::tickets_left;
-use marquee_views::catalog::exports::{calendar_entry, set_json_ld_ends};
 
 use super::import::find_organizer;
 use super::seller_export::{self, SellerArgs};
@@ -238,19 +237,14 @@ fn write_performances(
             PerformancesFormat::Ics => {
                 let mut document = new_calendar();
                 for (event, performance) in batch {
-                    document.push(calendar_entry(&catalog, event, performance, front));
+                    document.push(calendar::to_calendar_entry(&catalog, event, performance, front));
                 }
                 document.to_string().trim_start_matches(header.as_str()).trim_end_matches(footer).to_owned()
             }
             PerformancesFormat::Jsonld => {
-                let items = batch.iter().map(|(event, performance)| (&**event, performance));
-                let mut document =
-                    build_graph_with_availability(&catalog, items, &left, now_ms, front, DetailLevel::Fully);
-                set_json_ld_ends(
-                    &mut document,
-                    &catalog,
-                    batch.iter().map(|(_event, performance)| performance),
-                );
+                let batch = batch.iter().map(|(event, performance)| (&**event, performance));
+                let document =
+                    build_graph_with_availability(&catalog, batch, &left, now_ms, front, DetailLevel::Fully);
                 let mut text = String::new();
                 for item in document["@graph"].as_array().into_iter().flatten() {
                     text.push_str(&format!("{separator}\n{item:#}").replace('\n', "\n    "));

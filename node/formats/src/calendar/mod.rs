@@ -33,12 +33,11 @@ use crate::forms::TermsForm;
 use crate::import::builder::{FilePosition, ImportBuilder, ImportContext};
 use crate::import::patch::TermsPatch;
 use crate::import::{CheckedImport, Diagnostic, VALUE_BYTES_MAX, scale_limit};
+use crate::performance_end::performance_end_ms;
 use crate::time_zones;
 
 /// Maximum length of a performance key, in characters.
 const KEY_CHARS_MAX: usize = 200;
-/// Default duration of an event, in minutes.
-const DEFAULT_DURATION_MINUTES: u32 = 120;
 /// Maximum number of properties and parameters in an upload.
 const UPLOAD_VALUES_MAX: usize = 300_000;
 
@@ -313,7 +312,8 @@ pub fn to_calendar_entry(
     front: &str,
 ) -> icalendar::Event {
     let starts_ms = performance.schedule.starts_at_ms;
-    let lasts_ms = u64::from(event.facts.duration_min.unwrap_or(DEFAULT_DURATION_MINUTES)) * 60_000;
+    let ends_ms =
+        performance_end_ms(event, performance).unwrap_or_else(|| performance.schedule.occupied_until_ms());
     let url = format!("{front}/performances/{}", performance.id);
     let venue = catalog.venue(performance.venue);
     // Calendar apps ignore an update unless its `SEQUENCE` is higher, and the entry also shows details of the
@@ -328,7 +328,7 @@ pub fn to_calendar_entry(
         .timestamp(utc_from_ms(updated_ms))
         .summary(&event.facts.title)
         .starts(utc_from_ms(starts_ms))
-        .ends(utc_from_ms(starts_ms + lasts_ms))
+        .ends(utc_from_ms(ends_ms))
         .sequence(u32::try_from(sequence).unwrap_or(u32::MAX))
         .url(&url)
         .status(match performance.status {

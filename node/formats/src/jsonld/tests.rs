@@ -196,6 +196,8 @@ fn export_conforms_to_schema_org() {
                 assert_matches_vocabulary(&vocabulary, thing, kind.word());
                 statuses.push(thing["eventStatus"].as_str().unwrap().rsplit_once('/').unwrap().1.to_owned());
             }
+            // The performance stores no end, so the event's 90 minutes apply.
+            assert_eq!(things[0]["endDate"], "2026-12-05T13:16:40-08:00");
             assert_eq!(things[0].get("previousStartDate"), None);
             assert_eq!(things[1]["previousStartDate"], "2026-12-01T16:30:00-08:00");
             assert_eq!(things[2]["offers"]["availability"], "https://schema.org/Discontinued");

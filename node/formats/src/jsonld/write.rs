@@ -13,6 +13,7 @@ use serde_json::{Value, json};
 
 use super::event_details;
 use crate::amount::format_decimal;
+use crate::performance_end::performance_end_ms;
 
 /// Level of detail of the export.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -93,8 +94,8 @@ impl PerformanceExport<'_> {
             "eventStatus": self.status(),
             "location": self.location(),
         });
-        if let Some(minutes) = facts.duration_min {
-            written["endDate"] = json!(self.format_time(starts_ms + u64::from(minutes) * 60_000));
+        if let Some(ends_ms) = performance_end_ms(self.event, self.performance) {
+            written["endDate"] = json!(self.format_time(ends_ms));
         }
         if let Some(moved_from_ms) = self.performance.moved_from_ms {
             written["previousStartDate"] = json!(self.format_time(moved_from_ms));

@@ -2,6 +2,7 @@
 
 use marquee_cluster::replica::{Failure, Replica};
 use marquee_compile_once::compile_once;
+use marquee_formats::performance_end::performance_end_ms;
 use marquee_ledger::orders::order::{OrderStatus, TicketStatus};
 use marquee_ledger::{AccountId, EventId, OrderId};
 use marquee_state::accounts::{self, Claims, PersonName, Role};
@@ -165,8 +166,10 @@ async fn has_attended(replica: &Replica, account: AccountId, event: EventId) -> 
         unavailable = unavailable.or(found.unavailable.first().copied());
         let index = replica.catalog_cache().read();
         let is_over = |order: &marquee_ledger::Order| {
-            let end_ms = index.performance(order.performance).map(|shown| shown.schedule.occupied_until_ms());
-            end_ms.is_some_and(|end_ms| end_ms <= replica.now_ms())
+            index.performance(order.performance).is_some_and(|shown| {
+                let end_ms = index.event(event).and_then(|event| performance_end_ms(event, shown));
+                end_ms.unwrap_or_else(|| shown.schedule.occupied_until_ms()) <= replica.now_ms()
+            })
         };
         let was_there = found.orders.iter().any(|(order, _receipt)| {
             order.event == event

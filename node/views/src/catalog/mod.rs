@@ -2,7 +2,6 @@
 
 pub mod availability;
 pub mod display_text;
-pub mod exports;
 pub mod preview;
 pub mod reviews;
 pub mod start_text;

@@ -11,7 +11,6 @@ use marquee_services::problem::Problem;
 use marquee_texts::{Language, Texts};
 
 use crate::catalog::display_text::format_seat_with_kind;
-use crate::catalog::exports::calendar_entry;
 
 /// Calendar entries are not translated.
 const ENGLISH_TEXTS: Texts = Texts::for_language(Language::English);
@@ -80,7 +79,7 @@ fn build_calendar<'t>(
     let brand = Branding::for_event(&app.selling, &showing.event);
     let organizer = brand.seller.map(|_id| format!("\nOrganizer: {}", brand.name)).unwrap_or_default();
     let catalog = app.replica.catalog_cache().read();
-    let mut entry = calendar_entry(&catalog, &showing.event, &showing.performance, front);
+    let mut entry = calendar::to_calendar_entry(&catalog, &showing.event, &showing.performance, front);
     entry.uid(&id).url(&page);
     // The entry lists seats, so each transfer and cancellation of a ticket raises its `SEQUENCE` too.
     let changes = order.tickets.iter().map(|ticket| {

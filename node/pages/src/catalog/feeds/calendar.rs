@@ -7,7 +7,7 @@ use axum::extract::State;
 use axum::http::{HeaderMap, HeaderValue, header};
 use axum::response::Response;
 use icalendar::Component;
-use marquee_formats::calendar::{format_street_address, new_calendar};
+use marquee_formats::calendar::{format_street_address, new_calendar, to_calendar_entry};
 use marquee_http::App;
 use marquee_http::caches::document_cache::DocumentCache;
 use marquee_http::extract::{CanonicalUrl, ETag, Id, IfNoneMatch, Query};
@@ -19,7 +19,6 @@ use marquee_services::problem::Problem;
 use marquee_state::catalog::cache::CatalogIndex;
 use marquee_state::catalog::entity::{EntityMetadata, Event, Performance};
 use marquee_state::catalog::query::TimeBound;
-use marquee_views::catalog::exports::calendar_entry;
 
 use super::{CACHE_CONTROL, cacheable_response};
 use crate::catalog::home::EventListQuery;
@@ -57,7 +56,7 @@ pub(crate) async fn serve_site_calendar(
     let mut calendar = new_calendar(&format!("What’s on{limit} · {}", shop_name(&app, &shop)));
     for listed in &found.items {
         if let Some(next) = &listed.next {
-            calendar.push(calendar_entry(&catalog, &listed.event, next, &front.0));
+            calendar.push(to_calendar_entry(&catalog, &listed.event, next, &front.0));
         }
     }
     Ok(cacheable_response(CALENDAR_MEDIA_TYPE, calendar.to_string()))
@@ -87,7 +86,7 @@ pub(crate) async fn serve_event_calendar(
     let write = move |performances: Vec<Arc<Performance>>| {
         let catalog = app.replica.catalog_cache().read();
         let entries =
-            performances.iter().map(|performance| calendar_entry(&catalog, &event, performance, &front.0));
+            performances.iter().map(|performance| to_calendar_entry(&catalog, &event, performance, &front.0));
         let entries: Result<String, _> = entries.map(|entry| entry.try_into_string()).collect();
         entries.map_err(|error| Problem::internal(&error))
     };

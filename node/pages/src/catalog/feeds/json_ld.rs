@@ -4,7 +4,6 @@ use marquee_formats::jsonld::{DetailLevel, build_graph_with_availability};
 use marquee_http::App;
 use marquee_state::catalog::entity::{Event, Performance};
 use marquee_views::catalog::availability::tickets_left;
-use marquee_views::catalog::exports::set_json_ld_ends;
 
 use crate::catalog::sale_state::SaleState;
 
@@ -24,7 +23,6 @@ pub(crate) fn event_json_ld(
         |performance: &Performance| tickets_left(&app.replica.public_availability(performance, now_ms));
     let mut document =
         build_graph_with_availability(&catalog, items, &left, now_ms, front, DetailLevel::Briefly);
-    set_json_ld_ends(&mut document, &catalog, performances);
     for (index, performance) in described.enumerate() {
         let url = match SaleState::of(app, performance, false, now_ms) {
             SaleState::Stopped => "https://schema.org/OutOfStock",

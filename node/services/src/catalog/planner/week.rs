@@ -5,6 +5,7 @@ use std::ops::Range;
 use std::sync::Arc;
 
 use jiff::civil::Date;
+use marquee_formats::performance_end::performance_end_ms;
 use marquee_ledger::catalog::terms::PerformanceStatus;
 use marquee_ledger::{EventId, HallId};
 use marquee_state::catalog::entity::{Event, Performance};
@@ -26,7 +27,7 @@ pub struct Entry {
     pub event: Option<Arc<Event>>,
     /// The name of the price list that applies to the seller's own performance.
     pub price_list: Option<String>,
-    /// The end of the hall's reservation.
+    /// The end of the performance, or of the hall's reservation if that is unknown.
     pub ends_at_ms: u64,
     /// The time since the hall's previous performance ended, which is negative if they overlap. `None` if there is
     /// no previous one, or this one is canceled or shares its hall.
@@ -49,7 +50,10 @@ impl Planner {
                 .event_or_draft(performance.event)
                 .filter(|event| event.stamp.owner == self.seller().owner())
                 .cloned();
-            let ends_at_ms = schedule.occupied_until_ms();
+            let ends_at_ms = event
+                .as_ref()
+                .and_then(|event| performance_end_ms(event, &performance))
+                .unwrap_or_else(|| schedule.occupied_until_ms());
             let mut gap_ms = None;
             if is_scheduled && !schedule.shares_hall() {
                 let previous_ms = hall_ends_ms.get(&performance.hall).copied();
