@@ -73,6 +73,10 @@ struct PreviewRow {
     /// A warning that the new guest may be listed in another spelling.
     similar: Option<String>,
     decision: Option<DecisionView>,
+    /// The reason why the line needs a decision.
+    doubt: Option<String>,
+    /// A note that lists the parts of the line that were not read.
+    unread: Option<String>,
 }
 
 /// The choice between adding a doubtful line and leaving it out.
@@ -247,7 +251,7 @@ impl PreviewView {
         let obstacle = (preview.tickets > preview.available)
             .then(|| localizer.count("guests-too-few-tickets", preview.available.into()));
         let needs_decision = |line: &GuestLine, status: LineStatus| {
-            status == LineStatus::LeftOut || (line.is_doubtful && status == LineStatus::New)
+            status == LineStatus::LeftOut || (line.doubt.is_some() && status == LineStatus::New)
         };
         let has_doubts = preview.lines.iter().any(|(line, status)| needs_decision(line, *status));
         // Leaving lines out can make the list fit.
@@ -257,6 +261,9 @@ impl PreviewView {
             number: line.number,
             decision: needs_decision(&line, status).then(|| DecisionView::new(form, line.number)),
             similar: similar.get(&line.number).map(|name| localizer.with("guests-similar", "name", name)),
+            doubt: line.doubt.map(|doubt| localizer.texts().word("guests-doubt", doubt.name())),
+            unread: (!line.unread.is_empty())
+                .then(|| localizer.with("guests-unread", "parts", &line.unread.join(" · "))),
             name: line.name,
             email: line.email,
             quantity: line

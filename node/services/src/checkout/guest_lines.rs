@@ -20,6 +20,37 @@ const NUMBER_WORDS: [&str; 5] =
     ["one eins uno una", "two zwei dos", "three drei tres", "four vier cuatro", "five fünf cinco"];
 /// A larger number in a typed line may be a date, a table or a seat.
 const PLAUSIBLE_QUANTITY_MAX: u16 = 9;
+/// A number with this many digits is a phone number or a date, and never a quantity.
+const LONG_NUMBER_DIGITS_MIN: usize = 6;
+
+/// The reason why a pasted line may have been misread.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Doubt {
+    /// A number or a word may mean another quantity.
+    Quantity,
+    /// The line may name more than one guest.
+    SeveralGuests,
+    /// The line may be a heading or a message, or have a remark beside the name.
+    Remark,
+    /// A cell has no column, or a line break.
+    ShiftedCells,
+    /// A phone number or a date was removed from the name.
+    LongNumber,
+}
+
+impl Doubt {
+    /// Returns the end of the key of the page text that explains the doubt.
+    #[must_use]
+    pub const fn name(self) -> &'static str {
+        match self {
+            Self::Quantity => "quantity",
+            Self::SeveralGuests => "several_guests",
+            Self::Remark => "remark",
+            Self::ShiftedCells => "shifted_cells",
+            Self::LongNumber => "long_number",
+        }
+    }
+}
 
 /// An unvalidated entry of a guest list.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -32,8 +63,10 @@ pub struct GuestLine {
     pub quantity: Option<u16>,
     /// Empty if the line has none.
     pub email: String,
-    /// Whether the pasted line may mean something else, such as another quantity, several guests or a heading.
-    pub is_doubtful: bool,
+    /// The first reason found why the pasted line may mean something else.
+    pub doubt: Option<Doubt>,
+    /// The cells and long numbers of the pasted line that were not read.
+    pub unread: Vec<String>,
 }
 
 impl GuestLine {
@@ -41,7 +74,13 @@ impl GuestLine {
     #[must_use]
     pub fn new(number: usize, name: &str, quantity: u16, email: &str) -> Self {
         let name = normalize_text(name).split_whitespace().collect::<Vec<_>>().join(" ");
-        Self { number, name, quantity: Some(quantity), email: email.trim().to_owned(), is_doubtful: false }
+        let email = email.trim().to_owned();
+        Self { number, name, quantity: Some(quantity), email, doubt: None, unread: Vec::new() }
+    }
+
+    /// Records `doubt` if it applies and the line has none yet.
+    pub(super) fn mark_if(&mut self, applies: bool, doubt: Doubt) {
+        self.doubt = self.doubt.or(applies.then_some(doubt));
     }
 }
 
@@ -56,11 +95,14 @@ pub(super) fn parse_line(number: usize, line: &str) -> GuestLine {
     let mut emails = Vec::new();
     let mut quantities = Vec::new();
     let mut separator = " ";
-    let mut is_doubtful = line.trim_end().ends_with(':');
+    let mut unread = Vec::new();
+    let mut has_remark = line.trim_end().ends_with(':');
     for column in without_list_marker(line.trim()).split_inclusive(['\t', ',', ';']) {
         let text = without_decoration(column.trim_end_matches([',', ';']).trim().trim_matches('"'));
         let (found, words): (Vec<&str>, Vec<&str>) = text.split_whitespace().partition(|word| is_email(word));
         emails.extend(found.into_iter().map(|email| email.trim_matches(['<', '>', '(', ')'])));
+        let (words, long_numbers) = split_long_numbers(&words);
+        unread.extend(long_numbers);
         let mut text = words.join(" ");
         let is_name_complete = name.trim().contains(' ') || (!name.is_empty() && !quantities.is_empty());
         if text.contains(|letter: char| letter.is_ascii_digit()) && is_number_column(&words) {
@@ -72,7 +114,7 @@ pub(super) fn parse_line(number: usize, line: &str) -> GuestLine {
         }
         if !text.is_empty() {
             // The column may be a note or another guest.
-            is_doubtful |= is_name_complete && separator == " ";
+            has_remark |= is_name_complete && separator == " ";
             name = format!("{name}{separator}{text}");
         }
         // "Ruiz, Ana" keeps its comma, and a spreadsheet's columns are joined by a space.
@@ -89,9 +131,29 @@ pub(super) fn parse_line(number: usize, line: &str) -> GuestLine {
         [only] => only,
         _ => None,
     };
-    is_doubtful |= quantity.is_some_and(|quantity| quantity > PLAUSIBLE_QUANTITY_MAX);
     let name = name.trim_matches(|letter| " -–:,|".contains(letter));
-    GuestLine { quantity, is_doubtful, ..GuestLine::new(number, name, 1, &emails.join(" ")) }
+    let mut guest = GuestLine { quantity, unread, ..GuestLine::new(number, name, 1, &emails.join(" ")) };
+    guest.mark_if(!guest.unread.is_empty(), Doubt::LongNumber);
+    guest.mark_if(has_remark, Doubt::Remark);
+    guest.mark_if(quantity.is_some_and(|quantity| quantity > PLAUSIBLE_QUANTITY_MAX), Doubt::Quantity);
+    guest
+}
+
+/// Returns the other words, and the phone numbers and dates, which may span several words.
+pub(super) fn split_long_numbers<'a>(words: &[&'a str]) -> (Vec<&'a str>, Vec<String>) {
+    let is_part =
+        |word: &str| word.chars().all(|letter| letter.is_ascii_digit() || "+()-/.".contains(letter));
+    let mut others = Vec::new();
+    let mut numbers = Vec::new();
+    for run in words.chunk_by(|one, next| is_part(one) && is_part(next) && !next.starts_with('+')) {
+        let text = run.join(" ");
+        if is_part(run[0]) && text.chars().filter(char::is_ascii_digit).count() >= LONG_NUMBER_DIGITS_MIN {
+            numbers.push(text);
+        } else {
+            others.extend_from_slice(run);
+        }
+    }
+    (others, numbers)
 }
 
 /// Removes a bullet, or a number as in "3. Ana". In "3 - Ana", any number but 1 may be the quantity.
@@ -220,7 +282,7 @@ mod tests {
             ("Ana -1", "Ana", None, ""),
             ("Ana 2.5", "Ana", None, ""),
             ("Ana +1, 2", "Ana", None, ""),
-            ("Ana\t+1 555 0100", "Ana", None, ""),
+            ("Ana\t+1 555 0100", "Ana", Some(1), ""),
         ] {
             let parsed = parse_line(1, line);
             assert_eq!((&*parsed.name, parsed.quantity, &*parsed.email), (name, quantity, email), "{line}");

@@ -124,7 +124,7 @@ impl GuestPreview {
     /// Returns the numbers of the lines that would be added, although they may have been misread.
     pub fn doubtful_lines(&self) -> impl Iterator<Item = usize> {
         let doubtful =
-            self.lines.iter().filter(|(line, status)| line.is_doubtful && *status == LineStatus::New);
+            self.lines.iter().filter(|(line, status)| line.doubt.is_some() && *status == LineStatus::New);
         doubtful.map(|(line, _status)| line.number)
     }
 

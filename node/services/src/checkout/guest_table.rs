@@ -5,7 +5,7 @@ use marquee_formats::numbers::{parse_integer_cell, parse_yes_no};
 use marquee_formats::table::{HeaderRule, TableReader, is_totals_word, starts_with_totals_word};
 use marquee_search::fold::fold;
 
-use super::guest_lines::{GuestLine, parse_quantity, split_marked_quantity};
+use super::guest_lines::{Doubt, GuestLine, parse_quantity, split_long_numbers, split_marked_quantity};
 
 /// The meaning of a column.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -69,7 +69,7 @@ pub(super) fn read(text: &str, limit: usize) -> Option<(Vec<GuestLine>, Vec<Stri
     let columns = map_columns(&table.header);
     let titles = text.lines().take(table.header_line - 1);
     let headings = table.header.iter().zip(&columns);
-    let unread = headings.filter(|(_heading, column)| matches!(column, Column::Unrelated | Column::Unknown));
+    let unread = headings.filter(|(_heading, column)| is_unread(**column));
     let mut ignored: Vec<String> = titles
         .chain(unread.map(|(heading, _column)| heading))
         .map(|part| part.trim_matches([' ', '\t', ',', ';', '"']).to_owned())
@@ -80,7 +80,8 @@ pub(super) fn read(text: &str, limit: usize) -> Option<(Vec<GuestLine>, Vec<Stri
     while lines.len() < limit
         && let Some((number, row)) = rows.next()
     {
-        let line = read_row(number, &columns, &row);
+        let mut line = read_row(number, &columns, &row);
+        line.unread.extend(unread_cells(&table.header, &columns, &row));
         let has_no_name = line.name.is_empty() || is_totals_word(&line.name);
         if has_no_name && starts_with_totals_word(&row) && rows.peek().is_none() {
             ignored.extend(row.iter().find(|cell| is_totals_word(cell)).map(str::to_owned));
@@ -130,6 +131,22 @@ const fn is_name(column: Column) -> bool {
     matches!(column, Column::FirstName | Column::Name | Column::LastName)
 }
 
+const fn is_unread(column: Column) -> bool {
+    matches!(column, Column::Unrelated | Column::Unknown)
+}
+
+/// Returns the cells that are not read, each after its heading if it has one.
+fn unread_cells(header: &StringRecord, columns: &[Column], row: &StringRecord) -> Vec<String> {
+    let mut unread = Vec::new();
+    for (index, cell) in row.iter().map(str::trim).enumerate() {
+        if !cell.is_empty() && columns.get(index).copied().is_none_or(is_unread) {
+            let heading = header.get(index).unwrap_or_default().trim();
+            unread.push(if heading.is_empty() { cell.to_owned() } else { format!("{heading}: {cell}") });
+        }
+    }
+    unread
+}
+
 /// A header row has several cells, and one of them heads the names. "Gast, Peter" and "Guest, 2" are guests.
 fn count_known(cells: &StringRecord) -> usize {
     let columns = map_columns(cells);
@@ -144,19 +161,22 @@ fn read_row(number: usize, columns: &[Column], row: &StringRecord) -> GuestLine 
         found.map(|(_column, cell)| cell.trim()).filter(|cell| !cell.is_empty())
     };
     let parts = [Column::FirstName, Column::Name, Column::LastName].into_iter().flat_map(cells);
-    let mut name = parts.collect::<Vec<_>>().join(" ");
+    let words: Vec<&str> = parts.flat_map(str::split_whitespace).collect();
+    let (words, unread) = split_long_numbers(&words);
+    let mut name = words.join(" ");
     let mut quantities: Vec<Option<u16>> = cells(Column::Tickets).map(parse_quantity).collect();
     // A line break or a surplus cell means that a quote or a delimiter has shifted the cells.
-    let mut is_doubtful = row.iter().any(|cell| cell.trim().contains('\n'))
+    let is_shifted = row.iter().any(|cell| cell.trim().contains('\n'))
         || row.iter().skip(columns.len()).any(|cell| !cell.trim().is_empty());
+    let mut is_quantity_unclear = false;
     for cell in cells(Column::Companions) {
         let count = parse_yes_no(cell).map(u16::from).or_else(|| parse_integer_cell(cell, "companions"));
         // Any other text is probably the companion's name.
-        is_doubtful |= count.is_none();
+        is_quantity_unclear |= count.is_none();
         quantities.push(count.unwrap_or(1).checked_add(1));
     }
     for cell in cells(Column::Guests) {
-        is_doubtful = true;
+        is_quantity_unclear = true;
         quantities.push(Some(parse_quantity(cell).unwrap_or(2).max(1)));
     }
     if let Some((rest, quantity)) = split_marked_quantity(&name) {
@@ -168,8 +188,12 @@ fn read_row(number: usize, columns: &[Column], row: &StringRecord) -> GuestLine 
         split_marked_quantity(cell).is_some_and(|(_rest, noted)| noted != quantity)
             || (quantities.is_empty() && parse_quantity(cell).is_some())
     };
-    is_doubtful |=
+    is_quantity_unclear |=
         quantities.iter().any(|other| *other != quantity) || cells(Column::Unknown).any(may_be_quantity);
     let email = cells(Column::Email).collect::<Vec<_>>().join(" ");
-    GuestLine { quantity, is_doubtful, ..GuestLine::new(number, &name, 1, &email) }
+    let mut guest = GuestLine { quantity, unread, ..GuestLine::new(number, &name, 1, &email) };
+    guest.mark_if(is_shifted, Doubt::ShiftedCells);
+    guest.mark_if(!guest.unread.is_empty(), Doubt::LongNumber);
+    guest.mark_if(is_quantity_unclear, Doubt::Quantity);
+    guest
 }

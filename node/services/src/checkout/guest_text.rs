@@ -7,7 +7,7 @@ use marquee_ledger::checkout::guest_list::MAX_GUESTS;
 use marquee_state::sanitize::{normalize_to_ascii, strip_invisible};
 
 use super::guest_lines::{
-    AND_WORDS, COMPANION_WORDS, GuestLine, PLUS_WORDS, UNIT_WORDS, is_email, is_one_of, parse_line,
+    AND_WORDS, COMPANION_WORDS, Doubt, GuestLine, PLUS_WORDS, UNIT_WORDS, is_email, is_one_of, parse_line,
     without_list_marker,
 };
 use super::guest_table;
@@ -23,20 +23,28 @@ const TITLE_WORDS: &str = "list guestlist tonight tomorrow night evening matinee
     monday tuesday wednesday thursday friday saturday sunday fri sat \
     liste gästeliste heute abend konzert presse montag dienstag mittwoch donnerstag freitag samstag sonntag \
     lista hoy noche concierto estreno banda prensa lunes martes miércoles jueves viernes sábado domingo";
+/// Words that stay in lower case within a capitalized name.
+const NAME_PARTICLES: &str = "af al ap av bin bint binti da das de degli dei del della den der di do dos du e el i ibn \
+    la las le los op te ten ter van vom von zu zum zur";
 /// This many ascending numbers at the start of the lines are row numbers, and no coincidence of quantities.
 const NUMBERED_LINES_MIN: usize = 4;
 
 /// Returns the guests, and the parts of a table that were not read.
 pub(super) fn parse(text: &str) -> (Vec<GuestLine>, Vec<String>) {
     let text = normalize(text);
-    let (mut lines, ignored) =
-        guest_table::read(&text, LINES_MAX).unwrap_or_else(|| (read_lines(&text), Vec::new()));
-    // A comma is usual in a list of names such as "Ruiz, Ana". Elsewhere, it may separate two guests.
+    let table = guest_table::read(&text, LINES_MAX);
+    let has_name_column = table.is_some() || text.lines().any(guest_table::is_name_heading);
+    let (mut lines, ignored) = table.unwrap_or_else(|| (read_lines(&text), Vec::new()));
+    // A comma is usual in a column or list of names such as "Ruiz, Ana". Elsewhere, it may separate two guests.
     let with_comma = lines.iter().filter(|line| line.name.contains(',')).count();
-    let has_inverted_names = with_comma > 2 && 2 * with_comma > lines.len();
+    let has_inverted_names = has_name_column || (with_comma > 2 && 2 * with_comma > lines.len());
+    let with_capitals = lines.iter().filter(|line| line.name.contains(char::is_uppercase)).count();
+    let is_capitalized = 2 * with_capitals > lines.len();
     for line in &mut lines {
+        line.doubt = line.doubt.or_else(|| find_name_doubt(&line.name));
+        line.mark_if(is_sentence(&line.name, is_capitalized), Doubt::Remark);
         let may_be_several = line.name.contains(',') && !(has_inverted_names && is_inverted_name(&line.name));
-        line.is_doubtful |= may_be_several || is_doubtful_name(&line.name);
+        line.mark_if(may_be_several, Doubt::SeveralGuests);
     }
     (lines, ignored)
 }
@@ -82,7 +90,8 @@ fn read_lines(text: &str) -> Vec<GuestLine> {
             None => (line, false),
         };
         let mut guest = parse_line(number, text);
-        guest.is_doubtful |= may_be_row_number || has_number_cell(text) || may_be_heading(&rows, index);
+        guest.mark_if(may_be_row_number || has_number_cell(text), Doubt::Quantity);
+        guest.mark_if(may_be_heading(&rows, index), Doubt::Remark);
         lines.push(guest);
     }
     lines
@@ -128,16 +137,41 @@ fn split_leading_number(line: &str) -> Option<(u16, &str)> {
     if is_quantity { None } else { Some((digits.parse().ok()?, rest)) }
 }
 
-/// Returns whether a name looks like a quantity, several people or a heading.
-fn is_doubtful_name(name: &str) -> bool {
-    let is_doubtful_word = |word: &str| {
-        let word = word.trim_matches(['(', ')', ',', '!']);
-        let lists = [UNIT_WORDS, PLUS_WORDS, AND_WORDS, COMPANION_WORDS, DOUBTFUL_WORDS, TITLE_WORDS];
-        is_email(word) || is_totals_word(word) || lists.into_iter().any(|words| is_one_of(words, word))
-    };
-    name.contains(|letter: char| letter.is_numeric() || "+&/|:;?*#=➕".contains(letter))
+/// Finds the words and signs of several people, a heading or a quantity in a name.
+fn find_name_doubt(name: &str) -> Option<Doubt> {
+    let words = || name.split(' ').map(|word| word.trim_matches(['(', ')', ',', '!']));
+    let has_any = |lists: &[&str]| words().any(|word| lists.iter().any(|list| is_one_of(list, word)));
+    if name.contains(['+', '&', '/', '|', ';', '➕']) || has_any(&[AND_WORDS]) {
+        Some(Doubt::SeveralGuests)
+    } else if name.contains([':', '?', '*', '#', '='])
         || !name.contains(char::is_alphabetic)
-        || name.split(' ').any(is_doubtful_word)
+        || has_any(&[DOUBTFUL_WORDS, TITLE_WORDS])
+        || words().any(|word| is_email(word) || is_totals_word(word))
+    {
+        Some(Doubt::Remark)
+    } else if name.contains(char::is_numeric) || has_any(&[UNIT_WORDS, PLUS_WORDS, COMPANION_WORDS]) {
+        Some(Doubt::Quantity)
+    } else {
+        None
+    }
+}
+
+/// Returns whether a name has the punctuation, emoji or lower-case words of a message. Lower case counts only beside
+/// capitals, in the name itself or in most of the list.
+fn is_sentence(name: &str, is_list_capitalized: bool) -> bool {
+    let is_emoji = |letter: char| matches!(letter, '\u{2600}'..='\u{27bf}' | '\u{1f000}'..='\u{1faff}');
+    // Unicode classifies Georgian letters as lower case, but Georgian names have no capitals.
+    let is_small = |letter: char| letter.is_lowercase() && !('\u{10d0}'..='\u{10ff}').contains(&letter);
+    let is_plain_word = |word: &str| {
+        let word = word.trim_matches(['(', ')', ',']);
+        word.starts_with(is_small) && !word.contains(char::is_uppercase) && !is_one_of(NAME_PARTICLES, word)
+    };
+    let expects_capitals = is_list_capitalized || name.contains(char::is_uppercase);
+    name.contains(['!', '！', '。', '…', '–', '—'])
+        || name.contains(is_emoji)
+        || name.contains(" -")
+        || name.contains("- ")
+        || (expects_capitals && name.split(' ').any(is_plain_word))
 }
 
 #[cfg(test)]
@@ -147,7 +181,7 @@ mod tests {
     /// Returns each guest as "name=quantity", with a question mark if the line is doubtful.
     fn read(text: &str) -> String {
         let describe = |line: &GuestLine| {
-            let mark = if line.is_doubtful { "?" } else { "" };
+            let mark = if line.doubt.is_some() { "?" } else { "" };
             format!("{}={}{mark}", line.name, line.quantity.unwrap_or(0))
         };
         parse(text).0.iter().map(describe).collect::<Vec<_>>().join(" | ")
@@ -164,6 +198,9 @@ mod tests {
             ("Name\tGuests\nAna\t2\nBen\t", "Ana=2? | Ben=1"),
             ("Name\tHow many\nAna\t2", "Ana=1?"),
             ("Name\tNotes\nAna\tbrings +1\nBen\tpress", "Ana=1? | Ben=1"),
+            ("Name\tTickets\nMüller, Käthe\t2\nDi Wu, Ed Roe\t2", "Müller, Käthe=2 | Di Wu, Ed Roe=2?"),
+            ("Name\nMüller, Käthe", "Müller, Käthe=1"),
+            ("Name\tTickets\nPat Kim +49 171 2345678\t2", "Pat Kim=2?"),
             ("Name,Tickets\nAna,2,3", "Ana=2?"),
             ("Name\nAna, 2\nGast, Peter", "Ana=2 | Gast, Peter=1?"),
         ] {
@@ -176,7 +213,8 @@ mod tests {
         let text =
             "Friday\t\t\nName\tTickets\tNotes\tEmail address\n\t\nAna\t2\tdrums\ta@example.com\nTotal\t2";
         let (lines, ignored) = parse(text);
-        assert_eq!(lines, [GuestLine::new(4, "Ana", 2, "a@example.com")]);
+        let unread = vec!["Notes: drums".to_owned()];
+        assert_eq!(lines, [GuestLine { unread, ..GuestLine::new(4, "Ana", 2, "a@example.com") }]);
         assert_eq!(ignored, ["Friday", "Notes", "Total"]);
     }
 
@@ -204,6 +242,13 @@ mod tests {
             ("Friday 15\nBand:\nTotal 5", "Friday=15? | Band=1? | Total=5?"),
             ("Ana +1, Ben, Cy", "Ana, Ben, Cy=2?"),
             ("Ana + Ben\nCy & Di\nEd and Flo", "Ana + Ben=1? | Cy & Di=1? | Ed and Flo=1?"),
+            ("Carl Fox can't come\nTim Lee - Maybe", "Carl Fox can't come=1? | Tim Lee - Maybe=1?"),
+            ("thanks!! 🙏\nSent from my iPhone", "thanks!! 🙏=1? | Sent from my iPhone=1?"),
+            ("Ana\nBen\nsee you", "Ana=1 | Ben=1 | see you=1?"),
+            ("Ludwig van Beethoven\nJo-Ann d’Arcy", "Ludwig van Beethoven=1 | Jo-Ann d’Arcy=1"),
+            ("maria de la cruz\nben ott", "maria de la cruz=1 | ben ott=1"),
+            ("Ana\nBen\nCy\n王芳\nნინო", "Ana=1 | Ben=1 | Cy=1 | 王芳=1 | ნინო=1"),
+            ("Pat Kim 0171 2345678\nAna +49 171 234-5678 +1", "Pat Kim=1? | Ana=2?"),
             ("Ana two tickets\n2 Ben", "Ana two tickets=1? | 2 Ben=1?"),
         ] {
             assert_eq!(read(text), guests, "{text}");

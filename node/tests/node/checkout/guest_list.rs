@@ -29,6 +29,8 @@ async fn pasted_guests_are_previewed_added_once_and_removed() {
     assert_eq!(undecided.status, 422, "{}", body_text(&undecided));
     assert!(body_text(&undecided).contains("2 new guests · 3 tickets"), "{}", body_text(&undecided));
     assert_eq!(element_text(&undecided, "guest-doubtful"), "Check this line");
+    assert_eq!(element_text(&undecided, "guest-doubt"), "This may be several guests.");
+    assert!(element_text(&undecided, "guest-unread").ends_with("Table: 12"));
     assert!(element_text(&undecided, "guests-ignored").ends_with("Table"));
     let checked = organizer.post(&api, json!({"text": table, "dry_run": true})).await;
     assert_eq!([&checked["doubtful_lines"], &checked["ignored"]], [&json!([3]), &json!(["Table"])]);
