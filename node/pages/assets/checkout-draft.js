@@ -28,6 +28,9 @@ const addOns = () => /** @type {HTMLInputElement[]} */ ([...document.querySelect
 
 const appliedCodes = () => document.querySelector("[data-codes]")?.getAttribute("data-codes") ?? "";
 
+/** Returns whether a line is newer than the draft. @param {string} id */
+const isAdded = (id) => draft.notes.every((note) => note.id !== id);
+
 /** Returns the released hold that a line replaces: one for the same performance, or else for the same event. @param {string} id */
 function replacedBy(id) {
   const line = shown.find((note) => note.id === id);
@@ -56,7 +59,7 @@ function savedValue(field) {
   const keys = keysOf(field);
   const value = keys.map((key) => draft.values[key]).find((saved) => saved !== undefined);
   const [id, ticket] = keys[0].split(".attendee.");
-  const replaced = ticket && replacedBy(id);
+  const replaced = ticket && isAdded(id) && replacedBy(id);
   return replaced && !value ? draft.values[`${replaced.id}.attendee.${ticket}`] : value;
 }
 
@@ -114,7 +117,7 @@ function restoreAddOns(id) {
 
 /** Fills in the choices that change the price, and reports those that the new holds do not offer. Returns whether it filled in any. */
 function restoreChoices() {
-  const added = shown.filter(({ id }) => replacedBy(id) && draft.notes.every((note) => note.id !== id));
+  const added = shown.filter(({ id }) => replacedBy(id) && isAdded(id));
   if (added.length === 0) return false;
   const outcomes = [...restoreCodes(), restoreDonation(), ...added.flatMap(({ id }) => restoreAddOns(id))];
   document.getElementById("choices-lost").hidden = !outcomes.includes("unavailable");
@@ -134,7 +137,8 @@ export function saveDraft() {
 restoreDetails();
 /** Whether the form has choices that `checkout-choices.js` must still save in the holds. */
 export const hasRestoredChoices = restoreChoices();
-saveDraft();
+// Until the holds have the choices, a reload must restore them again.
+if (!hasRestoredChoices) saveDraft();
 document.addEventListener("input", saveDraft);
 // A page that answers a form becomes a plain visit, so that returning to it does not ask to resend the form.
 history.replaceState(history.state, "", location.href);

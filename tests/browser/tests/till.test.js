@@ -8,6 +8,7 @@ import { after, before, test } from "node:test";
 import { violations } from "../src/axe.js";
 import { newPerson } from "../src/browser.js";
 import { closeHouse, openHouse } from "../src/house.js";
+import { keyPresses } from "../src/keyboards.js";
 import { api, signedIn } from "../src/marquee.js";
 
 const PASSWORD = "eleven green curtains";
@@ -416,8 +417,10 @@ test("a reservation is changed in a small window, found by its ticket, and refun
     return { setTimeout };
   });
   const timestamp = Date.now() / 1000;
-  const scan = (key) => keyboard.send("Input.dispatchKeyEvent", { type: "keyDown", key, text: key.replace("Enter", "\r"), timestamp });
-  const [search] = await Promise.all([ada.waitForResponse(/q=MQ1/), ...[...code, "Enter"].map(scan)]);
+  const SHIFT = 8;
+  const scan = ({ key, code, shiftKey }) =>
+    keyboard.send("Input.dispatchKeyEvent", { type: "keyDown", key, code, modifiers: shiftKey ? SHIFT : 0, text: key.replace("Enter", "\r"), timestamp });
+  const [search] = await Promise.all([ada.waitForResponse(/q=MQ1/), ...keyPresses(`${code}\n`, "french").map(scan)]);
   await original.evaluate(({ setTimeout }) => void (window.setTimeout = setTimeout));
   await ada.waitForFunction((scanned) => Date.now() / 1000 - scanned > 0.25, timestamp);
   assert.ok(!search.url().includes(code), "a code that admits is in no URL");

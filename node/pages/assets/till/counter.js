@@ -88,7 +88,7 @@ export class Counter {
     basket.date = chosen && this.isCurrentDay(chosen) && !this.#isOvertaken(chosen) ? chosen : this.#next;
     await attempt(this.desk, () => this.#carryOut(till.connection.resume(state.id), false));
     this.#showTill();
-    listenToKeys(() => this.panel.usualTender(), (code) => this.find.hidden || attempt(this.find, () => this.search(({ findBookings }) => findBookings(this, code))));
+    listenToKeys(() => this.panel.usualTender(), (presses) => this.find.hidden || attempt(this.find, () => this.search(({ findBookings }) => findBookings(this, presses))));
     till.watch();
   }
 

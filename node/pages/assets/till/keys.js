@@ -14,7 +14,7 @@ const BURST_GAP_MS = 200;
 /**
  * A key presses the button that names it in `aria-keyshortcuts`: in the topmost dialog, or else on the page.
  * @param {() => HTMLElement | undefined} usual the button for Enter, where that key means nothing else
- * @param {(code: string) => unknown} onScan receives a code that was scanned while no dialog was open
+ * @param {(presses: KeyboardEvent[]) => unknown} onScan receives the keys of a code that was scanned while no dialog was open
  */
 export function listenToKeys(usual, onScan) {
   siftLetters(onScan);
@@ -30,12 +30,13 @@ export function listenToKeys(usual, onScan) {
   });
 }
 
-/** @param {(code: string) => unknown} onScan */
+/** @param {(presses: KeyboardEvent[]) => unknown} onScan */
 function siftLetters(onScan) {
   /** @type {string[]} */
   const held = [];
   let [letters, lastMs, timer, field, before] = [0, -Infinity, 0, typedInto(), ""];
-  let code = "";
+  /** @type {KeyboardEvent[]} */
+  let presses = [];
   const release = () => {
     for (const letter of held.splice(0)) {
       // Unlike setting a value, this minds the selection and the length of any type of field.
@@ -52,9 +53,9 @@ function siftLetters(onScan) {
     if (letters >= BURST_MIN ? gapMs > BURST_GAP_MS : gapMs > GAP_MS || !isLetter) {
       release();
       [letters, field, before] = [0, typedInto(), typedInto()?.value ?? ""];
-      code = "";
+      presses = [];
     }
-    if (isLetter) code += event.key;
+    if (isLetter) presses.push(event);
     // A booking's number may be scanned into the search.
     if (isLetter && field?.name !== "q") letters++;
     if (letters >= BURST_MIN) {
@@ -66,8 +67,8 @@ function siftLetters(onScan) {
         field.dispatchEvent(new Event("input", { bubbles: true }));
       }
       if (["Enter", "Tab"].includes(event.key)) {
-        if (code && !topDialog()) onScan(code);
-        code = "";
+        if (presses.length > 0 && !topDialog()) onScan(presses);
+        presses = [];
       }
     } else if (isLetter && (held.length > 0 || (takesShortcuts(event.key) && buttonFor(event.key)))) {
       event.preventDefault();

@@ -1,5 +1,6 @@
 /** The search box: purchases, reservations, subscribers who have not renewed, and gift cards. */
 
+import { readings, usCharacter } from "../door/readings.js";
 import { make } from "../elements.js";
 import { aside, button, closeDialogs, dialog, entry, explain, field, lines, notice } from "../office/forms.js";
 import { t } from "../texts.js";
@@ -22,14 +23,18 @@ const CODE_START = /^[a-z\d]{4}([ -]?[a-z\d]{4})*([ -]?[a-z\d]{0,3})$/i;
 const CODE_CHARS_MIN = 16;
 /** Captures the claims of a signed code, or the ticket of a series barcode. */
 const TICKET_CODE = /(MQ1\.[\w-]{64})|^(S[\dA-F]{32})[\dA-F]{20}$/;
+const WHOLE_CODE = /MQ1\.[\w-]{148}$|^S[\dA-F]{52}$/;
 /** Longer than a ticket's code. */
 const SEARCH_CHARS_MAX = 200;
 
-/** Finds purchases in all performances, starting with the selected one. Without search words, lists its bookings. @param {Counter} counter @param {string} [scanned] */
-export function findBookings(counter, scanned) {
+/** Finds purchases in all performances, starting with the selected one. Without search words, lists its bookings. @param {Counter} counter @param {KeyboardEvent[]} [presses] a scan */
+export function findBookings(counter, presses = []) {
   const { basket: { date } } = counter;
+  const scanned = presses.map(({ key }) => key).join("");
+  let asUs = presses.map(usCharacter).join("");
   const search = field(counter.basket.hasSeats ? t("till-find-what") : t("till-find-what-no-seats"), "q", { value: scanned, hint: t("till-find-hint"), maxlength: SEARCH_CHARS_MAX });
-  const typed = () => withoutProof(search.querySelector("input").value.trim());
+  const input = search.querySelector("input");
+  const typed = () => withoutProof(readings(WHOLE_CODE, input.value, asUs.slice(0, input.value.length))[0] ?? input.value.trim());
   const found = make("div", { class: "stack-s", "data-testid": "found" });
   let searches = 0;
   let timer = 0;
@@ -64,6 +69,9 @@ export function findBookings(counter, scanned) {
       return [notice("warn", explain(error)), button(t("till-find-as-booking"), () => find())];
     }
   });
+  input.addEventListener("keydown", (event) => {
+    if (event.key?.length === 1) asUs = asUs.slice(0, input.selectionStart) + usCharacter(event);
+  });
   search.addEventListener("input", () => {
     clearTimeout(timer);
     if (startsCode(typed())) show(async () => [aside(t("till-find-enter"))]);
@@ -74,7 +82,7 @@ export function findBookings(counter, scanned) {
     await (isCode ? findCard() : find());
     found.querySelector("button")?.focus();
   });
-  if (scanned) search.querySelector("input").form.requestSubmit();
+  if (scanned) input.form.requestSubmit();
   else find();
 }
 
