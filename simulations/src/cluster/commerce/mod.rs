@@ -97,7 +97,8 @@ pub(super) fn adapt_plan(mut plan: Plan, seed: u64) -> Plan {
         plan.faults.push((dice.next_below(plan.storm_ms), fault));
     }
     plan.faults.sort_by_key(|(at_ms, _fault)| *at_ms);
-    Plan { customers: BUYERS, keys_rot: false, mutant: None, ..plan }
+    // The scenario needs the latest feature level before it opens its venue.
+    Plan { customers: BUYERS, begins_earlier: false, keys_rot: false, mutant: None, ..plan }
 }
 
 /// A [script](super::script) in which buyers shop until every outcome has occurred.
