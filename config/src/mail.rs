@@ -85,6 +85,22 @@ impl Mail {
     /// Stands for the cluster's SMTP servers on a confined box office. The domain is reserved and never resolves.
     pub const WITHHELD_SERVER_URL: &str = "smtps://full-node.invalid";
 
+    /// An SPF record with a placeholder for the mail provider's servers.
+    pub const SPF_RECORD: &str = "v=spf1 include:YOUR-MAIL-SERVERS -all";
+
+    /// Returns a DMARC record that only requests reports.
+    #[must_use]
+    pub fn dmarc_record(domain: &str) -> String {
+        format!("v=DMARC1; p=none; rua=mailto:postmaster@{domain}")
+    }
+
+    /// Returns the lowercase domain of an e-mail address, which may include a display name.
+    #[must_use]
+    pub fn domain_of(mailbox: &str) -> Option<String> {
+        let (_name, domain) = mailbox.trim_end_matches('>').rsplit_once('@')?;
+        Some(domain.trim().to_ascii_lowercase()).filter(|domain| !domain.is_empty())
+    }
+
     /// Returns whether e-mail is enabled, meaning that at least one server is configured.
     #[must_use]
     pub const fn is_enabled(&self) -> bool {

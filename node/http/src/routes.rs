@@ -964,6 +964,17 @@ routes! {
     GET    "/cluster/setup"                                       FullNode Operator                    Default Small Page 1 Never  NoStore Off    => OPERATOR_SETUP;
     GET    "/operator/site"                                       FullNode Operator                    Default Small Page 1 Never  NoStore Off    => OPERATOR_SITE;
     POST   "/operator/site"                                       FullNode Operator                    Default Small Page 1 Never  NoStore Change("cluster.settings.update") => OPERATOR_SITE_POST;
+    GET    "/cluster/setup/company"                               FullNode Operator                    Default Small Page 1 Never  NoStore Off    => SETUP_COMPANY;
+    POST   "/cluster/setup/company"                               FullNode Operator                    Default Large Page 1 Never  NoStore Change("cluster.settings.update") => SETUP_COMPANY_POST;
+    GET    "/cluster/setup/email"                                 FullNode Operator                    Default Small Page 4 Never  NoStore Off    => SETUP_EMAIL;
+    POST   "/cluster/setup/email"                                 FullNode Operator                    Default Small Page 1 Never  NoStore Change("cluster.settings.update") => SETUP_EMAIL_POST;
+    GET    "/cluster/setup/payments"                              FullNode Operator                    Default Small Page 4 Never  NoStore Off    => SETUP_PAYMENTS;
+    POST   "/cluster/setup/payments"                              FullNode Operator                    Default Small Page 1 Never  NoStore Change("cluster.settings.update") => SETUP_PAYMENTS_POST;
+    GET    "/cluster/setup/archive"                               FullNode Operator                    Default Small Page 4 Never  NoStore Off    => SETUP_ARCHIVE;
+    POST   "/cluster/setup/archive"                               FullNode Operator                    Default Small Page 1 Never  NoStore Change("cluster.settings.update") => SETUP_ARCHIVE_POST;
+    GET    "/cluster/setup/seller"                                FullNode Operator                    Default Small Page 1 Never  NoStore Off    => SETUP_SELLER;
+    POST   "/cluster/setup/seller"                                FullNode Operator                    Default Small Page 1 Never  NoStore Change("cluster.settings.update") => SETUP_SELLER_POST;
+    POST   "/cluster/setup/email/test"                            FullNode Operator                    Default Small Page 4 Never  NoStore Change("cluster.test-email.create") => SETUP_TEST_EMAIL_POST;
     POST   "/operator/repair"                                     FullNode Operator                    Default Small Page 1 Never  NoStore Change("cluster.repair.update") => PAGE_SELF_REPAIR_POST;
     GET    "/session"                                             Anywhere Anyone                      Default Small Page 1 Never  NoStore Off    +SellerHost => PAGE_SESSION;
 

@@ -85,6 +85,27 @@ impl ReadQuery for OperatorEmailsQuery {
     }
 }
 
+/// Like [`OperatorEmailsQuery`], for the operators who have no second factor.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub struct UnprotectedOperatorsQuery;
+
+remote_query!(UnprotectedOperators(UnprotectedOperatorsQuery));
+
+impl ReadQuery for UnprotectedOperatorsQuery {
+    type Answer = Vec<String>;
+
+    const READS_MANY: bool = true;
+
+    fn read(self, replica: &Replica, state: &Snapshot) -> Result<Self::Answer, Failure> {
+        let mut emails = Vec::new();
+        for id in replica.operators()? {
+            let account = state.accounts().account(id)?.filter(|account| !account.has_second_factor);
+            emails.extend(account.map(|account| account.email.as_str().to_owned()));
+        }
+        Ok(emails)
+    }
+}
+
 /// Looks up an account by its normalized e-mail address.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct AccountByEmail(pub String);

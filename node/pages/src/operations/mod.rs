@@ -3,4 +3,5 @@
 pub(crate) mod cluster;
 pub mod demo;
 pub(crate) mod setup;
+pub(crate) mod setup_forms;
 pub(crate) mod site;

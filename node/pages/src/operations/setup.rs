@@ -3,18 +3,17 @@
 use askama::Template;
 use axum::response::Response;
 use marquee_cluster::payments::payment_mode::PaymentMode;
-use marquee_cluster::settings::SettingsFile;
 use marquee_config::GatewayKind;
 use marquee_http::monitor::last_backup_time;
 use marquee_http::{App, routes};
-use marquee_services::operations::has_orders;
-use marquee_services::organizations::branding::Branding;
+use marquee_services::operations::{has_orders, operators_without_second_factor};
+use marquee_services::organizations::branding::{Branding, single_seller};
 use marquee_services::problem::Problem;
 use marquee_state::accounts::{Role, Roles};
 use marquee_state::sandbox::PAYMENT_MODE_RECORD;
 
-use crate::site::legal::{missing_settings, settings_command};
-use crate::site::page_context::{NavItem, PageContext, PageLayout};
+use crate::site::legal::missing_settings;
+use crate::site::page_context::{NavItem, PageContext, PageLayout, ok_within_timeout};
 
 #[derive(Template)]
 #[template(path = "operations/operator_setup.html")]
@@ -31,8 +30,6 @@ struct SetupStep {
     is_done: bool,
     /// The settings or the command for this step, which are not translated. May be empty.
     code: String,
-    /// The message key and the command of a second instruction.
-    note: Option<(&'static str, String)>,
     /// The URL and label key of the page for this step.
     link: Option<(&'static str, &'static str)>,
 }
@@ -47,11 +44,13 @@ pub(crate) fn landing_page(app: &App, roles: Roles) -> Option<&'static str> {
 pub(crate) async fn show_checklist(page_context: PageContext) -> Result<Response, Problem> {
     page_context.context().require(Role::Operator)?;
     let record = page_context.app.replica.context().named_record(PAYMENT_MODE_RECORD).await?;
-    let steps = build_steps(&page_context.app, PaymentMode::from_record(&record))?;
+    let unprotected = ok_within_timeout(operators_without_second_factor(page_context.app.replica.context())).await;
+    let steps = build_steps(&page_context.app, PaymentMode::from_record(&record), unprotected.as_deref())?;
     page_context.render(&SetupPage { frame: page_context.layout(NavItem::Cluster), steps })
 }
 
-fn build_steps(app: &App, mode: PaymentMode) -> Result<Vec<SetupStep>, Problem> {
+/// `unprotected` lists the operators without a second factor, if that is known.
+fn build_steps(app: &App, mode: PaymentMode, unprotected: Option<&[String]>) -> Result<Vec<SetupStep>, Problem> {
     let settings = app.settings();
     let context = app.replica.context();
     let cluster = &settings.cluster;
@@ -65,12 +64,7 @@ fn build_steps(app: &App, mode: PaymentMode) -> Result<Vec<SetupStep>, Problem> 
         )
     };
     let missing = missing_settings(&cluster.seller);
-    let legal_note = SettingsFile::exists(&settings.storage.data_dir).then(|| {
-        (
-            "launch-legal-apply",
-            format!("{} --config {}", settings_command(&missing), context.config_argument()),
-        )
-    });
+    let has_second_factors = unprotected.is_some_and(<[String]>::is_empty);
     let has_chosen_gateway = cluster.payments.gateway == GatewayKind::Stripe || !context.has_gateway();
     let has_backup =
         cluster.archive.location.is_some() || last_backup_time(&settings.storage.data_dir).is_some();
@@ -79,10 +73,20 @@ fn build_steps(app: &App, mode: PaymentMode) -> Result<Vec<SetupStep>, Problem> 
         text,
         is_done,
         code: code.to_owned(),
-        note: None,
         link: None,
     };
+    let form_step = |title, text, is_done, code: &str, path: &'static str| SetupStep {
+        link: Some((path, "launch-open")),
+        ..step(title, text, is_done, code)
+    };
     let mut steps = vec![
+        form_step(
+            "launch-second-factor",
+            "launch-second-factor-text",
+            has_second_factors,
+            &unprotected.unwrap_or_default().join(", "),
+            routes::PAGE_TWO_FACTOR.path,
+        ),
         SetupStep {
             link: Some((routes::OPERATOR_SITE.path, "site-brand")),
             ..step(
@@ -92,15 +96,12 @@ fn build_steps(app: &App, mode: PaymentMode) -> Result<Vec<SetupStep>, Problem> 
                 "",
             )
         },
+        form_step("launch-legal", "launch-legal-text", missing.is_empty(), &missing.join(", "), routes::SETUP_COMPANY.path),
+        form_step("launch-mail", "launch-mail-text", cluster.mail.is_enabled(), "", routes::SETUP_EMAIL.path),
+        form_step("launch-gateway", "launch-gateway-text", has_chosen_gateway, "", routes::SETUP_PAYMENTS.path),
         SetupStep {
-            note: legal_note,
-            ..step("launch-legal", "launch-legal-text", missing.is_empty(), &missing.join(", "))
-        },
-        step("launch-mail", "launch-mail-text", cluster.mail.is_enabled(), "[cluster.mail]"),
-        step("launch-gateway", "launch-gateway-text", has_chosen_gateway, "[cluster.payments]"),
-        SetupStep {
-            link: Some((routes::OPERATOR_ORGANIZATIONS.path, "operator-organizations")),
-            ..step("launch-seller", "launch-seller-text", has_seller, "")
+            link: Some((routes::SETUP_SELLER.path, "launch-own-events")),
+            ..step("launch-seller", "launch-seller-text", has_seller || single_seller(&app.replica).is_some(), "")
         },
         SetupStep {
             link: Some(("/organizer/setup", "dashboard-setup-open")),
@@ -115,8 +116,10 @@ fn build_steps(app: &App, mode: PaymentMode) -> Result<Vec<SetupStep>, Problem> 
     }
     let command =
         format!("marquee backup --key KEY_FILE --to NEW_DIRECTORY --config {}", context.config_argument());
-    steps.push(step("launch-backup", "launch-backup-text", has_backup, &command));
-    steps.push(if mode == PaymentMode::Sandbox {
+    steps.push(form_step("launch-backup", "launch-backup-text", has_backup, &command, routes::SETUP_ARCHIVE.path));
+    steps.push(if !has_second_factors {
+        step("launch-live", "launch-live-blocked-text", is_live, "")
+    } else if mode == PaymentMode::Sandbox {
         let command = format!("marquee go-live --config {}", context.config_argument());
         step("launch-live", "launch-live-text", is_live, &command)
     } else {

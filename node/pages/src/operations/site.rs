@@ -37,7 +37,7 @@ struct SitePage {
 #[derive(Deserialize)]
 pub(crate) struct SavedQuery {
     #[serde(default)]
-    saved: bool,
+    pub(super) saved: bool,
 }
 
 /// Shows the form. Until the site has a name, it suggests the operator's.

@@ -66,21 +66,9 @@ impl OrganizationContext {
         mut group: FieldGroup,
         form_state: &FormState,
     ) -> FormView {
-        let localizer = &self.organizer.localizer;
-        // The session may be older than the second factor.
-        let was_asked =
-            form_state.problem.as_ref().is_some_and(|problem| problem.code().starts_with("code-"));
-        if was_asked || self.caller.claims.is_some_and(|claims| claims.roles.has_second_factor()) {
-            let code = Field::text("code", localizer.t("two-factor-code"))
-                .with_hint(localizer.t("two-factor-code-hint"));
-            group.fields.push(code.autocomplete("one-time-code").required());
-        }
+        group.fields.extend(form_state.code_field(&self.organizer.localizer, &self.caller));
         groups.extend((!group.fields.is_empty()).then_some(group));
-        let mut form = self.form(action, groups, form_state);
-        // A code works only once.
-        let fields = form.groups.iter_mut().flat_map(|group| &mut group.fields);
-        fields.filter(|field| field.name == "code").for_each(|field| field.value.clear());
-        form
+        self.form(action, groups, form_state).without_code()
     }
 
     /// Returns the organization's venues, ordered by name.

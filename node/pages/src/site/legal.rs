@@ -21,7 +21,7 @@ use crate::site::page_context::{NavItem, PageContext, PageLayout};
 
 /// Maximum file size, about ten times that of a long document.
 const FILE_BYTES_MAX: u64 = 512 * 1_024;
-/// The templates that operators fill in. Their placeholders are in square brackets.
+/// The templates that operators fill in, in the order of [`LegalDocument`]. Their placeholders are in square brackets.
 const TEMPLATES: [&str; 3] = [
     include_str!("../../../../config/pages/terms.md"),
     include_str!("../../../../config/pages/privacy.md"),
@@ -32,17 +32,17 @@ const TEMPLATE_NOTICE: &str = "TEMPLATE: replace every";
 
 /// A legal page.
 #[derive(Clone, Copy)]
-enum LegalDocument {
+pub(crate) enum LegalDocument {
     Terms,
     Privacy,
     Imprint,
 }
 
 impl LegalDocument {
-    const ALL: [Self; 3] = [Self::Terms, Self::Privacy, Self::Imprint];
+    pub(crate) const ALL: [Self; 3] = [Self::Terms, Self::Privacy, Self::Imprint];
 
     /// Returns the file name without its extension, which is also the message key of the title.
-    const fn file_stem(self) -> &'static str {
+    pub(crate) const fn file_stem(self) -> &'static str {
         match self {
             Self::Terms => "terms",
             Self::Privacy => "privacy",
@@ -50,7 +50,11 @@ impl LegalDocument {
         }
     }
 
-    fn file_name(self, locale: Option<Locale>) -> String {
+    pub(crate) const fn template(self) -> &'static str {
+        TEMPLATES[self as usize]
+    }
+
+    pub(crate) fn file_name(self, locale: Option<Locale>) -> String {
         let language = locale.map_or_else(String::new, |locale| format!(".{}", locale.tag()));
         format!("{}{language}.md", self.file_stem())
     }

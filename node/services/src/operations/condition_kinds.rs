@@ -86,6 +86,8 @@ pub enum ConditionKind {
     ArchiveNone,
     /// A live installation cannot e-mail its operators. The subject is what it lacks: `server` or `operator`.
     AlertsOff,
+    /// The amount is the number of operators of a live installation who have no second factor.
+    SecondFactorMissing,
     /// A box office needs a certificate for the URL in the subject, which is not its staff URL.
     StaffUrlMissing,
     /// A full node has not ordered a box office's certificate. The subject is the reason.
@@ -120,6 +122,7 @@ impl ConditionKind {
             Self::DiskFilling => ("disk-filling", "finding-disk-low"),
             Self::ArchiveNone => ("archive-none", "finding-archive-none"),
             Self::AlertsOff => ("alerts-off", "finding-alerts-off"),
+            Self::SecondFactorMissing => ("second-factor-missing", "finding-second-factor-missing"),
             Self::PaymentsRejected => ("payments-rejected", "finding-payments-rejected"),
             Self::CardTesting => ("card-testing", "finding-card-testing"),
             Self::WebhooksMissed => ("webhooks-missed", "finding-webhooks-missed"),

@@ -4,8 +4,8 @@
 //! cluster without sending a request.
 
 use std::collections::BTreeMap;
-use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+use std::sync::{Arc, OnceLock};
 
 use marquee_replication::NodeId;
 use marquee_replication::membership::Liveness;
@@ -15,6 +15,7 @@ use serde::de::DeserializeOwned;
 
 use super::CLOCK_OFFSET_GOSSIP_KEY;
 use super::backups::check_backup_age;
+use super::setup::checks::SetupChecker;
 use super::condition_kinds::{Condition, ConditionKind};
 use super::status_collection::failing_workers;
 use super::status_types::{ClusterStatusBody, HealthFinding, NodeStatusBody};
@@ -58,9 +59,15 @@ pub struct HealthBoard {
     /// The time at which this node last saw each group with three or more replicas, in Unix milliseconds.
     redundant_at_ms: Mutex<BTreeMap<String, u64>>,
     is_published: AtomicBool,
+    pub(super) setup_checker: OnceLock<SetupChecker>,
 }
 
 impl HealthBoard {
+    /// Sets the function that runs the checks of the setup forms. Only the first call has an effect.
+    pub fn set_setup_checker(&self, checker: SetupChecker) {
+        self.setup_checker.get_or_init(|| checker);
+    }
+
     /// Replaces this node's conditions of one kind; an empty list clears them. Other nodes learn of the change with
     /// the next [`Self::publish`], which the health monitor calls every few seconds.
     pub fn report(&self, kind: ConditionKind, mut conditions: Vec<Condition>) {

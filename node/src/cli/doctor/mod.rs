@@ -11,6 +11,7 @@ mod host;
 mod peers;
 mod report;
 mod services;
+mod setup_page;
 mod storage;
 mod systemd;
 mod venue_dns;
@@ -28,6 +29,7 @@ use marquee_server::control;
 use marquee_server::diagnostics::Diagnostics;
 
 use self::report::{Finding, Report, Status};
+pub use self::setup_page::run_setup_check;
 use self::systemd::Unit;
 use super::cluster::printed_commands::ConnectionOptions;
 use super::{CliError, load_settings, logging, output};
@@ -182,12 +184,16 @@ fn wait_until<T>(deadline: Instant, result: &Receiver<T>) -> Option<T> {
 
 /// Runs a request on its own runtime, for at most [`RESPONSE_TIMEOUT`].
 fn request<T>(future: impl Future<Output = T>) -> Result<T, String> {
+    request_within(RESPONSE_TIMEOUT, future)
+}
+
+fn request_within<T>(limit: Duration, future: impl Future<Output = T>) -> Result<T, String> {
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
     let runtime = runtime.map_err(|error| error.to_string())?;
-    let result = runtime.block_on(async { tokio::time::timeout(RESPONSE_TIMEOUT, future).await });
+    let result = runtime.block_on(async { tokio::time::timeout(limit, future).await });
     // Dropping the runtime would wait for a stalled DNS lookup.
     runtime.shutdown_background();
-    result.map_err(|_elapsed| format!("no response within {} seconds", RESPONSE_TIMEOUT.as_secs()))
+    result.map_err(|_elapsed| format!("no response within {} seconds", limit.as_secs()))
 }
 
 fn query_node(data_dir: &Path) -> Process {

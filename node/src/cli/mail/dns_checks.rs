@@ -3,6 +3,7 @@
 use std::net::SocketAddr;
 
 use hickory_resolver::proto::rr::{RData, RecordType};
+use marquee_config::Mail;
 use marquee_mail::Signer;
 use marquee_services::context::dns_resolver::{DnsResolver, LookupError};
 
@@ -28,10 +29,7 @@ impl RecordChecker {
         match &*found {
             [] => finding(
                 false,
-                format!(
-                    "add a TXT record at {domain}: \"v=spf1 include:YOUR-MAIL-SERVERS -all\", as your \
-                     mail provider instructs"
-                ),
+                format!("add a TXT record at {domain}: \"{}\", as your mail provider instructs", Mail::SPF_RECORD),
             ),
             [one] => match spf_problem(one) {
                 Some(problem) => finding(false, format!("{domain} {problem} ({one})")),
@@ -117,7 +115,7 @@ impl RecordChecker {
             }
             above = above.split_once('.').map_or("", |(_label, above)| above);
         }
-        let record = format!("\"v=DMARC1; p=none; rua=mailto:postmaster@{domain}\"");
+        let record = format!("\"{}\"", Mail::dmarc_record(domain));
         finding(
             false,
             format!(

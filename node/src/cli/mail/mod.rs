@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
 use clap::Subcommand;
-use marquee_config::{Dkim, Mail, PublicUrl, SecretSource};
+use marquee_config::{Dkim, Mail, PublicUrl, SecretSource, Settings};
 use marquee_mail::{Email, KeyKind, Mailer, Signer, new_key};
 use marquee_server::generated_files::{NodeUser, write_new};
 use marquee_server::node::build_email_sender;
@@ -54,13 +54,13 @@ pub(super) enum MailCommand {
 
 /// The result of one check.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
-struct CheckResult {
+pub(super) struct CheckResult {
     /// The name of the check.
-    what: String,
+    pub(super) what: String,
     /// Whether it passed.
-    right: bool,
+    pub(super) right: bool,
     /// Details, or instructions for fixing the problem.
-    words: String,
+    pub(super) words: String,
 }
 
 impl CheckResult {
@@ -156,11 +156,7 @@ fn load_dkim_signer(mail: &Mail, dkim: &Dkim) -> Result<Signer, CliError> {
 
 /// Returns the domain of an e-mail address, which may include a display name.
 fn domain_of(mailbox: &str) -> Result<String, CliError> {
-    let domain = mailbox
-        .trim_end_matches('>')
-        .rsplit_once('@')
-        .map(|(_name, domain)| domain.trim().to_ascii_lowercase());
-    domain.filter(|domain| !domain.is_empty()).ok_or_else(|| {
+    Mail::domain_of(mailbox).ok_or_else(|| {
         CliError::usage(
             "no sender is configured; add from = \"Marquee <tickets@example.com>\" under [cluster.mail]"
                 .to_owned(),
@@ -168,17 +164,11 @@ fn domain_of(mailbox: &str) -> Result<String, CliError> {
     })
 }
 
-async fn check(
-    mail: &Mail,
-    public_url: Option<&PublicUrl>,
-    to: Option<String>,
-    dns: Option<SocketAddr>,
-) -> Result<Vec<CheckResult>, CliError> {
+/// Checks the DNS records of the sender's domain.
+pub(super) async fn check_records(mail: &Mail, dns: Option<SocketAddr>) -> Result<Vec<CheckResult>, CliError> {
     let from = domain_of(&mail.from)?;
     let back = mail.returns.as_deref().map_or_else(|| Ok(from.clone()), domain_of)?;
     let signer = mail.dkim.as_ref().map(|dkim| load_dkim_signer(mail, dkim)).transpose()?;
-    let post = build_email_sender(mail, public_url)
-        .map_err(|error| CliError::usage(super::format_error_chain(&error)))?;
     let records = dns_checks::RecordChecker::new(dns)?;
     let mut findings = vec![
         records.check_spf(&back).await,
@@ -188,6 +178,18 @@ async fn check(
     if mail.returns.is_some() {
         findings.push(records.check_mx(&back).await);
     }
+    Ok(findings)
+}
+
+async fn check(
+    mail: &Mail,
+    public_url: Option<&PublicUrl>,
+    to: Option<String>,
+    dns: Option<SocketAddr>,
+) -> Result<Vec<CheckResult>, CliError> {
+    let mut findings = check_records(mail, dns).await?;
+    let post = build_email_sender(mail, public_url)
+        .map_err(|error| CliError::usage(super::format_error_chain(&error)))?;
     let Some(post) = post else {
         findings.push(CheckResult::new(
             "server",
@@ -203,17 +205,24 @@ async fn check(
         });
     }
     if let Some(to) = to {
-        // Use a real bounce address, because some servers reject unknown senders.
-        let returns_to = mail.returns.as_ref().map(|returns| returns.replacen('@', "+check@", 1));
-        findings.push(send_test_email(&post, to, returns_to).await);
+        findings.push(send_test_email(&post, mail, to).await);
     }
     Ok(findings)
 }
 
-async fn send_test_email(post: &Mailer, to: String, returns_to: Option<String>) -> CheckResult {
+/// Sends a test e-mail without checking anything else.
+pub(super) async fn send_test(settings: &Settings, to: String) -> Result<CheckResult, CliError> {
+    let mail = &settings.cluster.mail;
+    let mailer = build_email_sender(mail, settings.http.public_url.as_ref())?;
+    let mailer = mailer.ok_or_else(|| CliError::new("no SMTP server is configured"))?;
+    Ok(send_test_email(&mailer, mail, to).await)
+}
+
+async fn send_test_email(post: &Mailer, mail: &Mail, to: String) -> CheckResult {
+    // Use a real bounce address, because some servers reject unknown senders.
+        let returns_to = mail.returns.as_ref().map(|returns| returns.replacen('@', "+check@", 1));
     let now = std::time::SystemTime::now().duration_since(std::time::UNIX_EPOCH).unwrap_or_default();
-    let text = "This e-mail was sent by `marquee mail check`. Its headers show whether SPF, DKIM and DMARC \
-         passed.\n";
+    let text = "An operator of Marquee requested this test. Its headers show whether SPF, DKIM and DMARC passed.\n";
     let email = Email {
         to: to.clone(),
         id: format!("check.{}", now.as_nanos()),

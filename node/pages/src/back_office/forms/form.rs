@@ -430,6 +430,11 @@ impl Field {
         element_id(&self.name)
     }
 
+    /// Returns the height of a text area, which grows with a long text.
+    pub(crate) fn rows(&self) -> usize {
+        self.value.lines().count().clamp(5, 20)
+    }
+
     /// Returns the `aria-describedby` value: the ids of the hint, the source, the stored value and the error.
     pub(crate) fn described_by(&self) -> String {
         let hint = (!self.hint.is_empty()).then(|| format!("hint-{}", self.name));
@@ -614,6 +619,13 @@ impl FormView {
 
     pub(crate) const fn groups_template<'a>(&'a self, frame: &'a PageLayout) -> GroupsTemplate<'a> {
         GroupsTemplate { frame, form: self }
+    }
+
+    /// Empties the field for the one-time code, which works only once.
+    pub(crate) fn without_code(mut self) -> Self {
+        let fields = self.groups.iter_mut().flat_map(|group| &mut group.fields);
+        fields.filter(|field| field.name == "code").for_each(|field| field.value.clear());
+        self
     }
 
     pub(crate) fn with_submit_label(mut self, label: String) -> Self {

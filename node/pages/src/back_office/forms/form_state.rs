@@ -15,11 +15,13 @@
 use askama::Template;
 use axum::http::StatusCode;
 use axum::response::Response;
+use marquee_services::RequestContext;
 use marquee_services::problem::{Problem, kinds};
 use marquee_state::catalog::command::{Action, CreatedEntity, Outcome};
 
-use super::form::{FieldErrors, FormValues};
+use super::form::{Field, FieldErrors, FormValues};
 use crate::back_office::access::OrganizerContext;
+use crate::back_office::localizer::Localizer;
 use crate::site::error_pages::ProblemView;
 use crate::site::page_context::PostedForm;
 
@@ -81,6 +83,16 @@ impl FormState {
             self.fields.push("version", by_now.get("version"));
             self.by_now = Some(by_now);
         }
+    }
+
+    /// Returns the field for the one-time code that confirms a sensitive change, if the caller has a second factor.
+    pub(crate) fn code_field(&self, localizer: &Localizer, caller: &RequestContext) -> Option<Field> {
+        // The session may be older than the second factor.
+        let was_asked = self.problem.as_ref().is_some_and(|problem| problem.code().starts_with("code-"));
+        (was_asked || caller.claims.is_some_and(|claims| claims.roles.has_second_factor())).then(|| {
+            let code = Field::text("code", localizer.t("two-factor-code")).with_hint(localizer.t("two-factor-code-hint"));
+            code.autocomplete("one-time-code").required()
+        })
     }
 
     /// Returns the form-level error for display.

@@ -27,6 +27,7 @@ use tokio::time::timeout;
 use self::emails::{AlertQueue, Sender};
 use self::owners::notify_venue_owners;
 use self::tracker::ProblemTracker;
+use super::operator_accounts::report_missing_second_factors;
 use super::{Condition, ConditionKind, backups, collect_cluster_status};
 use crate::NodeServices;
 
@@ -36,7 +37,7 @@ const SENDER_GOSSIP_KEY: &str = "sends-alerts";
 /// The interval between rounds is a twentieth of `cluster.mail.alert_after`, within these bounds.
 const INTERVAL_MIN: Duration = Duration::from_millis(200);
 const INTERVAL_MAX: Duration = Duration::from_secs(15);
-const QUERY_TIMEOUT: Duration = Duration::from_secs(2);
+pub(super) const QUERY_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// The worker's memory, which survives a restart.
 #[derive(Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -67,6 +68,7 @@ pub async fn run_alerts(services: &dyn NodeServices) {
             continue;
         }
         state.run_round(services).await;
+        report_missing_second_factors(services).await;
         if state != stored {
             match run_in_place(|| records.write(RECORD, &state)) {
                 Ok(()) => stored = state.clone(),

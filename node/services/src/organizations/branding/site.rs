@@ -8,10 +8,13 @@ use marquee_config::{SharedSettings, SiteLogo};
 use marquee_ledger::OrganizationId;
 use marquee_state::accounts::Role;
 use marquee_state::catalog::presentation::ImageHash;
+use marquee_state::organizations::{Edit, ProfileField};
 use serde_json::{Value, json};
 
 use super::standalone;
 use crate::catalog::images::AddImageError;
+use crate::operations::setup;
+use crate::organizations::use_cases;
 use crate::{Problem, RequestContext, kinds};
 
 pub(super) const LOGO_KEY: &str = "cluster.site.logo";
@@ -32,6 +35,20 @@ pub async fn update(
         return Err(Problem::invalid("/single_seller", "must be an existing organization"));
     }
     change(context, text_values(name.trim(), color.trim(), single_seller), &[]).await
+}
+
+/// Names the operator's own organization, and makes it the single seller.
+///
+/// # Errors
+/// If the caller is not an operator, the name is invalid, or the settings are not editable.
+pub async fn sell_own_events(context: &RequestContext, name: &str) -> Result<(), Problem> {
+    require_editable(context)?;
+    if name.is_empty() {
+        return Err(Problem::invalid("/name", "must not be empty"));
+    }
+    let own = OrganizationId::from_owner(context.account()?.account);
+    use_cases::change(context, None, own, Edit::Profile(vec![ProfileField::Name(name.to_owned())])).await?;
+    change(context, json!({"cluster.site.single_seller": own.to_string()}), &[]).await
 }
 
 /// Replicates an uploaded image, and makes it the site's logo.
@@ -68,7 +85,7 @@ pub async fn remove_logo(context: &RequestContext) -> Result<(), Problem> {
 #[must_use]
 pub fn is_editable(replica: &Replica) -> bool {
     let context = replica.context();
-    context.settings().network.is_none() || context.settings_store().is_some_and(|store| store.version() > 0)
+    context.settings().network.is_none() || setup::is_editable(context)
 }
 
 pub(super) fn text_values(name: &str, color: &str, single_seller: &str) -> Value {
