@@ -61,8 +61,8 @@ use marquee_outbound::trust;
 use marquee_server::generated_files::Handover;
 use marquee_state::secret_files::SecretFiles;
 
-pub use self::doctor::run_setup_check;
 use self::cluster::printed_commands::ConnectionOptions;
+pub use self::doctor::run_setup_check;
 
 /// A ticketing platform in one binary.
 ///

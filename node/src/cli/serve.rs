@@ -103,7 +103,7 @@ async fn serve(
     let name = settings.network.as_ref().and_then(NodeNetwork::advertised_name);
     ClusterMembership::save_own_name(&settings.storage.data_dir, name)?;
     let node = Node::open_with_options(settings, address, options).await?;
-    node.app().health().set_setup_checker(super::run_setup_check);
+    node.app().health.set_setup_checker(super::run_setup_check);
     if let Some(path) = config.and_then(|config| std::path::absolute(config).ok()) {
         node.app().replica.context().set_config_argument(shell_quote(&path.to_string_lossy()));
     }

@@ -74,6 +74,7 @@ export const CUSTOMER_PAGES = [
   { name: "preferences", path: () => "/account/preferences", as: "customer", unlisted: true },
   { name: "letters", path: (world) => world.letters(), unlisted: true },
   { name: "operator-setup", path: () => "/cluster/setup", as: "operator", unlisted: true },
+  { name: "operator-setup-company", path: () => "/cluster/setup/company", as: "operator", unlisted: true },
   { name: "operator-site", path: () => "/operator/site", as: "operator", unlisted: true },
   { name: "cluster", path: () => "/operator/cluster", as: "operator", unlisted: true },
 ];

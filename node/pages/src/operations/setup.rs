@@ -44,13 +44,18 @@ pub(crate) fn landing_page(app: &App, roles: Roles) -> Option<&'static str> {
 pub(crate) async fn show_checklist(page_context: PageContext) -> Result<Response, Problem> {
     page_context.context().require(Role::Operator)?;
     let record = page_context.app.replica.context().named_record(PAYMENT_MODE_RECORD).await?;
-    let unprotected = ok_within_timeout(operators_without_second_factor(page_context.app.replica.context())).await;
+    let unprotected =
+        ok_within_timeout(operators_without_second_factor(page_context.app.replica.context())).await;
     let steps = build_steps(&page_context.app, PaymentMode::from_record(&record), unprotected.as_deref())?;
     page_context.render(&SetupPage { frame: page_context.layout(NavItem::Cluster), steps })
 }
 
 /// `unprotected` lists the operators without a second factor, if that is known.
-fn build_steps(app: &App, mode: PaymentMode, unprotected: Option<&[String]>) -> Result<Vec<SetupStep>, Problem> {
+fn build_steps(
+    app: &App,
+    mode: PaymentMode,
+    unprotected: Option<&[String]>,
+) -> Result<Vec<SetupStep>, Problem> {
     let settings = app.settings();
     let context = app.replica.context();
     let cluster = &settings.cluster;
@@ -96,12 +101,29 @@ fn build_steps(app: &App, mode: PaymentMode, unprotected: Option<&[String]>) -> 
                 "",
             )
         },
-        form_step("launch-legal", "launch-legal-text", missing.is_empty(), &missing.join(", "), routes::SETUP_COMPANY.path),
+        form_step(
+            "launch-legal",
+            "launch-legal-text",
+            missing.is_empty(),
+            &missing.join(", "),
+            routes::SETUP_COMPANY.path,
+        ),
         form_step("launch-mail", "launch-mail-text", cluster.mail.is_enabled(), "", routes::SETUP_EMAIL.path),
-        form_step("launch-gateway", "launch-gateway-text", has_chosen_gateway, "", routes::SETUP_PAYMENTS.path),
+        form_step(
+            "launch-gateway",
+            "launch-gateway-text",
+            has_chosen_gateway,
+            "",
+            routes::SETUP_PAYMENTS.path,
+        ),
         SetupStep {
             link: Some((routes::SETUP_SELLER.path, "launch-own-events")),
-            ..step("launch-seller", "launch-seller-text", has_seller || single_seller(&app.replica).is_some(), "")
+            ..step(
+                "launch-seller",
+                "launch-seller-text",
+                has_seller || single_seller(&app.replica).is_some(),
+                "",
+            )
         },
         SetupStep {
             link: Some(("/organizer/setup", "dashboard-setup-open")),
@@ -116,7 +138,13 @@ fn build_steps(app: &App, mode: PaymentMode, unprotected: Option<&[String]>) -> 
     }
     let command =
         format!("marquee backup --key KEY_FILE --to NEW_DIRECTORY --config {}", context.config_argument());
-    steps.push(form_step("launch-backup", "launch-backup-text", has_backup, &command, routes::SETUP_ARCHIVE.path));
+    steps.push(form_step(
+        "launch-backup",
+        "launch-backup-text",
+        has_backup,
+        &command,
+        routes::SETUP_ARCHIVE.path,
+    ));
     steps.push(if !has_second_factors {
         step("launch-live", "launch-live-blocked-text", is_live, "")
     } else if mode == PaymentMode::Sandbox {

@@ -15,8 +15,8 @@ use serde::de::DeserializeOwned;
 
 use super::CLOCK_OFFSET_GOSSIP_KEY;
 use super::backups::check_backup_age;
-use super::setup::checks::SetupChecker;
 use super::condition_kinds::{Condition, ConditionKind};
+use super::setup::checks::SetupChecker;
 use super::status_collection::failing_workers;
 use super::status_types::{ClusterStatusBody, HealthFinding, NodeStatusBody};
 use crate::NodeServices;

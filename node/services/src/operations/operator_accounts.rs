@@ -36,7 +36,9 @@ pub(super) async fn report_missing_second_factors(services: &dyn NodeServices) {
     let mut count = 0;
     if !context.has_test_payments() && context.home_client.is_leader(DIRECTORY_GROUP) {
         // Without a response, the last report stands.
-        let Ok(Ok(emails)) = timeout(QUERY_TIMEOUT, operators_without_second_factor(context)).await else { return };
+        let Ok(Ok(emails)) = timeout(QUERY_TIMEOUT, operators_without_second_factor(context)).await else {
+            return;
+        };
         count = emails.len() as u64;
     }
     let kind = ConditionKind::SecondFactorMissing;

@@ -54,7 +54,10 @@ pub(super) fn check_files(target: &Target) -> Vec<Finding> {
         let detail =
             format!("seller details or legal pages are missing or have placeholders: {}", missing.join(", "));
         let fix = if is_replicated {
-            format!("fill in the form at /cluster/setup/company, or run `{}`. Keep any legal pages in a directory of your own", settings_command(&missing))
+            format!(
+                "fill in the form at /cluster/setup/company, or run `{}`. Keep any legal pages in a directory of your own",
+                settings_command(&missing)
+            )
         } else {
             "complete [cluster.seller] in the configuration file, and write the pages in the directory that it names"
                 .to_owned()

@@ -48,7 +48,8 @@ fn check_email(target: &Target) -> Vec<Finding> {
     match checked.and_then(|results| results.map_err(|error| error.words)) {
         Ok(results) => findings.extend(results.iter().map(|result| from_mail_check(result, Status::Warning))),
         Err(reason) => {
-            findings.push(Finding::warning(format!("DNS records: {reason}"), "check this server's DNS resolver"));
+            findings
+                .push(Finding::warning(format!("DNS records: {reason}"), "check this server's DNS resolver"));
         }
     }
     findings

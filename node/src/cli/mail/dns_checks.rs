@@ -29,7 +29,10 @@ impl RecordChecker {
         match &*found {
             [] => finding(
                 false,
-                format!("add a TXT record at {domain}: \"{}\", as your mail provider instructs", Mail::SPF_RECORD),
+                format!(
+                    "add a TXT record at {domain}: \"{}\", as your mail provider instructs",
+                    Mail::SPF_RECORD
+                ),
             ),
             [one] => match spf_problem(one) {
                 Some(problem) => finding(false, format!("{domain} {problem} ({one})")),

@@ -165,7 +165,10 @@ fn domain_of(mailbox: &str) -> Result<String, CliError> {
 }
 
 /// Checks the DNS records of the sender's domain.
-pub(super) async fn check_records(mail: &Mail, dns: Option<SocketAddr>) -> Result<Vec<CheckResult>, CliError> {
+pub(super) async fn check_records(
+    mail: &Mail,
+    dns: Option<SocketAddr>,
+) -> Result<Vec<CheckResult>, CliError> {
     let from = domain_of(&mail.from)?;
     let back = mail.returns.as_deref().map_or_else(|| Ok(from.clone()), domain_of)?;
     let signer = mail.dkim.as_ref().map(|dkim| load_dkim_signer(mail, dkim)).transpose()?;
@@ -220,9 +223,10 @@ pub(super) async fn send_test(settings: &Settings, to: String) -> Result<CheckRe
 
 async fn send_test_email(post: &Mailer, mail: &Mail, to: String) -> CheckResult {
     // Use a real bounce address, because some servers reject unknown senders.
-        let returns_to = mail.returns.as_ref().map(|returns| returns.replacen('@', "+check@", 1));
+    let returns_to = mail.returns.as_ref().map(|returns| returns.replacen('@', "+check@", 1));
     let now = std::time::SystemTime::now().duration_since(std::time::UNIX_EPOCH).unwrap_or_default();
-    let text = "An operator of Marquee requested this test. Its headers show whether SPF, DKIM and DMARC passed.\n";
+    let text =
+        "An operator of Marquee requested this test. Its headers show whether SPF, DKIM and DMARC passed.\n";
     let email = Email {
         to: to.clone(),
         id: format!("check.{}", now.as_nanos()),

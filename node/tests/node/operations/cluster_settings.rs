@@ -17,14 +17,14 @@ use crate::fixtures::test_cluster::{TestCluster, prepare_data_dir, with_timeout}
 use crate::fixtures::test_node::{build_request, send};
 use crate::web::pages::body_text;
 
-const PATH: &str = "/v1/cluster/settings";
-const ADOPTION: &str = "/v1/cluster/settings/adoption";
+pub(super) const PATH: &str = "/v1/cluster/settings";
+pub(super) const ADOPTION: &str = "/v1/cluster/settings/adoption";
 const API_KEY: &str = "cluster.payments.api_key";
 const LIMIT: &str = "cluster.selling.ticket_limit";
 const SECRET: &str = "sk_only_for_full_nodes";
 
 /// Restarts a node with a file that has the fixture's own cluster settings and `lines`.
-async fn restart_with_file(cluster: &mut TestCluster, node: u64, lines: &str) {
+pub(super) async fn restart_with_file(cluster: &mut TestCluster, node: u64, lines: &str) {
     cluster.stop(node).await;
     let text = format!(
         "[cluster]\nreplication = {{ replicas = 1, wan = true, election_timeout = '1s' }}\n\
@@ -35,7 +35,11 @@ async fn restart_with_file(cluster: &mut TestCluster, node: u64, lines: &str) {
     cluster.wait_for_leader(node, node).await;
 }
 
-async fn wait_for_response(cluster: &TestCluster, path: &str, is_expected: impl Fn(&Value) -> bool) {
+pub(super) async fn wait_for_response(
+    cluster: &TestCluster,
+    path: &str,
+    is_expected: impl Fn(&Value) -> bool,
+) {
     let polling = async {
         while !is_expected(&cluster.send(1, "GET", path, &Value::Null).await.json()) {
             tokio::time::sleep(std::time::Duration::from_millis(50)).await;

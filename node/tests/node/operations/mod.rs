@@ -21,6 +21,7 @@ mod queries;
 mod rebalance;
 mod release_assets;
 mod self_repair;
+mod setup_forms;
 mod shard_moves;
 pub(crate) mod slow_commits;
 pub(crate) mod status;

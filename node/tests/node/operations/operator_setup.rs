@@ -7,6 +7,7 @@ use marquee_cluster::payments::payment_mode::PaymentMode;
 use marquee_config::Seller;
 use marquee_state::accounts::Role;
 
+use crate::accounts::two_factor::enroll;
 use crate::back_office::signed_in_browser;
 use crate::fixtures::sales_fixture::{ORGANIZER, STRANGER, SalesFixture};
 use crate::fixtures::test_node::{TestNode, TestResponse};
@@ -33,7 +34,18 @@ async fn new_operator_lands_on_the_checklist() {
     assert_eq!(signed_in.header("location"), "/cluster/setup");
     assert!(body_text(&browser.get("/").await).contains("/cluster/setup"));
     let page = browser.get("/cluster/setup").await;
-    for step in ["brand", "legal", "mail", "gateway", "seller", "event", "purchase", "backup", "live"] {
+    for step in [
+        "second-factor",
+        "brand",
+        "legal",
+        "mail",
+        "gateway",
+        "seller",
+        "event",
+        "purchase",
+        "backup",
+        "live",
+    ] {
         assert_step(&page, step, false);
     }
     let page = browser.get("/organizer/setup").await;
@@ -45,7 +57,20 @@ async fn new_operator_lands_on_the_checklist() {
 
     PaymentMode::Sandbox.store(&node.app.replica, 0).await.unwrap();
     node.app.replica.context().set_config_argument("node-a.toml".to_owned());
-    assert!(body_text(&browser.get("/cluster/setup").await).contains("marquee go-live --config node-a.toml"));
+    assert!(!body_text(&browser.get("/cluster/setup").await).contains("marquee go-live"));
+    let bearer = format!("Bearer {}", browser.cookies["marquee_access"]);
+    enroll(node.address, &bearer, PASSWORD, node.app.now_ms()).await;
+    let page = browser.get("/cluster/setup").await;
+    assert_step(&page, "second-factor", true);
+    assert!(body_text(&page).contains("marquee go-live --config node-a.toml"));
+
+    let form = browser.get("/cluster/setup/seller").await;
+    assert_eq!(
+        browser.submit(&form, "/cluster/setup/seller", &[("name", "Globe Theatre")]).await.status,
+        303
+    );
+    assert_step(&browser.get("/cluster/setup").await, "seller", true);
+    assert!(body_text(&Browser::new(&node).get("/").await).contains("Globe Theatre"));
     node.close().await;
 }
 

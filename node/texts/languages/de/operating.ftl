@@ -431,5 +431,5 @@ launch-archive-key-id = Zugriffsschlüssel-ID
 launch-archive-secret = Geheimer Zugriffsschlüssel
 launch-live = In den Echtbetrieb wechseln
 launch-live-blocked-text = Zuerst müssen alle Betreiber die Zwei-Faktor-Authentifizierung einschalten.
-launch-live-text = Dabei werden alle Bestellungen, Tickets und Auszahlungskonten gelöscht. Spielstätten, Säle, Veranstaltungen und Preislisten bleiben. Tun Sie das, bevor Sie Knoten hinzufügen. Stoppen Sie den Knoten, tragen Sie Ihre Live-Schlüssel von Stripe oder gateway = "none" ein und rufen Sie mit diesem Befehl die Vorschau auf:
-launch-live-permanent-text = Tragen Sie Ihre Live-Schlüssel von Stripe oder gateway = "none" ein. Diese Installation kann echte Verkäufe enthalten, daher lassen sich ihre Testbestellungen nicht löschen.
+launch-live-text = Dabei werden alle Bestellungen, Tickets und Auszahlungskonten gelöscht. Spielstätten, Säle, Veranstaltungen und Preislisten bleiben. Tun Sie das, bevor Sie Knoten hinzufügen. Stoppen Sie den Knoten und führen Sie diesen Befehl aus. Er fragt nach Ihren Live-Schlüsseln, falls Sie Stripe verwenden, und zeigt eine Vorschau:
+launch-live-permanent-text = Tragen Sie im Schritt zur Online-Zahlung Ihre Live-Schlüssel von Stripe ein oder wählen Sie keinen Zahlungsdienst. Diese Installation kann echte Verkäufe enthalten, daher lassen sich ihre Testbestellungen nicht löschen.

@@ -431,5 +431,5 @@ launch-archive-key-id = Access key ID
 launch-archive-secret = Secret access key
 launch-live = Go live
 launch-live-blocked-text = First, every operator must turn on two-factor authentication.
-launch-live-text = This deletes all orders, tickets and payout accounts, and keeps venues, halls, events and price lists. Do it before you add nodes. Stop the node, enter your live Stripe keys or gateway = "none", and run this command for a preview:
-launch-live-permanent-text = Enter your live Stripe keys or gateway = "none". This installation may have real sales, so its test orders cannot be deleted.
+launch-live-text = This deletes all orders, tickets and payout accounts, and keeps venues, halls, events and price lists. Do it before you add nodes. Stop the node, and run this command. It asks for your live Stripe keys, if you use Stripe, and shows a preview:
+launch-live-permanent-text = In the step for payments, enter your live Stripe keys or choose no gateway. This installation may have real sales, so its test orders cannot be deleted.

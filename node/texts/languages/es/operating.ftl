@@ -434,5 +434,5 @@ launch-archive-key-id = ID de la clave de acceso
 launch-archive-secret = Clave de acceso secreta
 launch-live = Pasar a producción
 launch-live-blocked-text = Antes, todos los operadores deben activar la autenticación en dos pasos.
-launch-live-text = Se eliminan todos los pedidos, entradas y cuentas de cobro, y se conservan los recintos, salas, eventos y listas de precios. Hágalo antes de añadir nodos. Detenga el nodo, introduzca sus claves reales de Stripe o gateway = "none" y ejecute este comando para ver una vista previa:
-launch-live-permanent-text = Introduzca sus claves reales de Stripe o gateway = "none". Esta instalación puede tener ventas reales, por lo que sus pedidos de prueba no se pueden eliminar.
+launch-live-text = Se eliminan todos los pedidos, entradas y cuentas de cobro, y se conservan los recintos, salas, eventos y listas de precios. Hágalo antes de añadir nodos. Detenga el nodo y ejecute este comando. Pide sus claves reales, si usa Stripe, y muestra una vista previa:
+launch-live-permanent-text = En el paso de los pagos, introduzca sus claves reales de Stripe o elija no usar pasarela. Esta instalación puede tener ventas reales, por lo que sus pedidos de prueba no se pueden eliminar.

@@ -90,7 +90,8 @@ impl FormState {
         // The session may be older than the second factor.
         let was_asked = self.problem.as_ref().is_some_and(|problem| problem.code().starts_with("code-"));
         (was_asked || caller.claims.is_some_and(|claims| claims.roles.has_second_factor())).then(|| {
-            let code = Field::text("code", localizer.t("two-factor-code")).with_hint(localizer.t("two-factor-code-hint"));
+            let code = Field::text("code", localizer.t("two-factor-code"))
+                .with_hint(localizer.t("two-factor-code-hint"));
             code.autocomplete("one-time-code").required()
         })
     }

@@ -18,8 +18,11 @@ const PAGE_CHARS_MAX: usize = 125_000;
 pub(super) fn stored_values(page_context: &PageContext) -> FormValues {
     let settings = page_context.app.settings();
     let seller = &settings.cluster.seller;
-    let mut values =
-        FormValues::from_pairs([("name", &seller.name), ("address", &seller.address), ("email", &seller.email)]);
+    let mut values = FormValues::from_pairs([
+        ("name", &seller.name),
+        ("address", &seller.address),
+        ("email", &seller.email),
+    ]);
     let mut pages = stored_pages(page_context.app.replica.context());
     for document in LegalDocument::ALL {
         values.push(document.file_stem(), pages.remove(&document.file_name(None)).unwrap_or_default());
@@ -58,7 +61,9 @@ pub(super) fn groups(localizer: &Localizer) -> Vec<FieldGroup> {
     let details = vec![
         Field::text("name", localizer.t("launch-company-name")).required().with_max_chars(100),
         Field::with_kind("email", "email", localizer.t("launch-company-email")).required(),
-        Field::with_kind("textarea", "address", localizer.t("launch-company-address")).required().full_width(),
+        Field::with_kind("textarea", "address", localizer.t("launch-company-address"))
+            .required()
+            .full_width(),
     ];
     let pages = LegalDocument::ALL.map(|document| {
         let field = Field::with_kind("textarea", document.file_stem(), localizer.t(document.file_stem()));
@@ -66,7 +71,8 @@ pub(super) fn groups(localizer: &Localizer) -> Vec<FieldGroup> {
     });
     vec![
         FieldGroup::new(localizer.t("launch-company"), details),
-        FieldGroup::new(localizer.t("launch-pages"), pages.into()).with_hint(localizer.t("launch-pages-hint")),
+        FieldGroup::new(localizer.t("launch-pages"), pages.into())
+            .with_hint(localizer.t("launch-pages-hint")),
     ]
 }
 
@@ -80,8 +86,12 @@ pub(super) fn parse(context: &RequestContext, fields: &FormValues) -> Result<Set
         }
         pages.push((document.file_name(None), text));
     }
-    let input =
-        CompanyInput { name: fields.get("name"), address: fields.get("address"), email: fields.get("email"), pages };
+    let input = CompanyInput {
+        name: fields.get("name"),
+        address: fields.get("address"),
+        email: fields.get("email"),
+        pages,
+    };
     change(stored_pages(context.replica().context()), input)
 }
 

@@ -26,8 +26,12 @@ pub(super) fn stored_values(mail: &Mail) -> FormValues {
 pub(super) fn groups(localizer: &Localizer, mail: &Mail) -> Vec<FieldGroup> {
     let has_password = mail.servers.first().is_some_and(|server| server.password.is_some());
     let fields = vec![
-        Field::text("from", localizer.t("launch-mail-from")).with_hint(localizer.t("launch-mail-from-hint")).required(),
-        Field::text("url", localizer.t("launch-mail-url")).with_hint(localizer.t("launch-mail-url-hint")).required(),
+        Field::text("from", localizer.t("launch-mail-from"))
+            .with_hint(localizer.t("launch-mail-from-hint"))
+            .required(),
+        Field::text("url", localizer.t("launch-mail-url"))
+            .with_hint(localizer.t("launch-mail-url-hint"))
+            .required(),
         Field::text("user", localizer.t("launch-mail-user")),
         secret_field(localizer, "password", localizer.t("launch-mail-password"), has_password),
         Field::checkbox("signed_by_server", localizer.t("launch-mail-signed"))
@@ -49,7 +53,8 @@ pub(super) async fn parse(context: &RequestContext, fields: &FormValues) -> Resu
 }
 
 pub(super) fn test_form(localizer: &Localizer, form: &FormState) -> FormView {
-    let to = Field::with_kind("email", "to", localizer.t("launch-mail-test-to")).autocomplete("email").required();
+    let to =
+        Field::with_kind("email", "to", localizer.t("launch-mail-test-to")).autocomplete("email").required();
     let groups = vec![FieldGroup::new(localizer.t("launch-mail-test"), vec![to])];
     FormView::new(localizer, routes::SETUP_TEST_EMAIL_POST.path.to_owned(), groups, form)
         .with_submit_label(localizer.t("launch-mail-test-send"))

@@ -13,9 +13,9 @@ use marquee_config::Settings;
 use marquee_http::extract::Query;
 use marquee_http::routes;
 use marquee_services::RequestContext;
+use marquee_services::operations::setup;
 use marquee_services::operations::setup::checks::{self, CheckFinding, CheckStatus, SetupCheck};
 use marquee_services::operations::setup::email::{DnsRecord, dns_records, send_test};
-use marquee_services::operations::setup;
 use marquee_services::organizations::branding::site;
 use marquee_services::problem::Problem;
 use marquee_state::accounts::Role;
@@ -151,7 +151,9 @@ impl Step {
             Self::Email => email::parse(context, &form.fields).await?,
             Self::Payments => payments::parse(context, &form.fields)?,
             Self::Archive => archive::parse(context, &form.fields)?,
-            Self::Seller => return site::sell_own_events(context, &form.fields.get("name")).await.map(|()| true),
+            Self::Seller => {
+                return site::sell_own_events(context, &form.fields.get("name")).await.map(|()| true);
+            }
         };
         if self == Self::Payments {
             let planned = setup::plan(context, &change).await?;
@@ -229,7 +231,12 @@ pub(crate) async fn send_test_email(
     page_context.render_with_status(status, &StepPage { test_form, ..page })
 }
 
-fn build_page(page_context: &PageContext, step: Step, form: &FormState, findings: Vec<CheckFinding>) -> StepPage {
+fn build_page(
+    page_context: &PageContext,
+    step: Step,
+    form: &FormState,
+    findings: Vec<CheckFinding>,
+) -> StepPage {
     let localizer = Localizer::new(page_context);
     let settings = page_context.app.settings();
     let replica = &page_context.app.replica;

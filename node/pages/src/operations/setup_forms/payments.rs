@@ -26,9 +26,11 @@ pub(super) fn groups(localizer: &Localizer, payments: &Payments) -> Vec<FieldGro
         FieldOption::new(gateway_name(GatewayKind::None), localizer.t("launch-gateway-none")),
         FieldOption::new(gateway_name(GatewayKind::Sandbox), localizer.t("launch-gateway-sandbox")),
     ];
-    let gateway = Field::select("gateway", localizer.t("launch-gateway-kind"), options).required().full_width();
+    let gateway =
+        Field::select("gateway", localizer.t("launch-gateway-kind"), options).required().full_width();
     let is_stripe = payments.gateway == GatewayKind::Stripe;
-    let secret = |name: &str, label: String, is_set: bool| secret_field(localizer, name, label, is_stripe && is_set);
+    let secret =
+        |name: &str, label: String, is_set: bool| secret_field(localizer, name, label, is_stripe && is_set);
     let keys = vec![
         secret("api_key", localizer.t("launch-stripe-key"), payments.api_key.is_some()),
         Field::text("publishable_key", localizer.t("launch-stripe-publishable"))
@@ -45,7 +47,8 @@ pub(super) fn groups(localizer: &Localizer, payments: &Payments) -> Vec<FieldGro
     ];
     vec![
         FieldGroup::new(String::new(), vec![gateway]),
-        FieldGroup::new(localizer.t("launch-stripe-keys"), keys).with_hint(localizer.t("launch-stripe-keys-hint")),
+        FieldGroup::new(localizer.t("launch-stripe-keys"), keys)
+            .with_hint(localizer.t("launch-stripe-keys-hint")),
         FieldGroup::new(localizer.t("launch-stripe-advanced"), advanced)
             .with_hint(localizer.t("launch-stripe-advanced-hint"))
             .collapsed(),

@@ -57,5 +57,7 @@ pub async fn run(
 ) -> Result<Vec<CheckFinding>, Problem> {
     context.require(Role::Operator)?;
     let Some(checker) = context.health().setup_checker.get().copied() else { return Ok(Vec::new()) };
-    tokio::task::spawn_blocking(move || checker(check, settings)).await.map_err(|error| Problem::internal(&error))
+    tokio::task::spawn_blocking(move || checker(check, settings))
+        .await
+        .map_err(|error| Problem::internal(&error))
 }

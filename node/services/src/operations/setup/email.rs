@@ -61,7 +61,9 @@ pub async fn change(current: &Mail, input: EmailInput) -> Result<SettingsChange,
         change.unset("cluster.mail.dkim");
     } else if current.dkim.is_none() {
         let generated = tokio::task::spawn_blocking(|| new_key(KeyKind::Rsa)).await;
-        let key = generated.map_err(|error| Problem::internal(&error))?.map_err(|error| Problem::internal(&error))?;
+        let key = generated
+            .map_err(|error| Problem::internal(&error))?
+            .map_err(|error| Problem::internal(&error))?;
         change.set_text("cluster.mail.dkim.selector", DKIM_SELECTOR);
         change.set_secret("cluster.mail.dkim.key", &key);
     }
@@ -116,14 +118,21 @@ pub fn dns_records(mail: &Mail) -> Vec<DnsRecord> {
         return Vec::new();
     };
     let envelope_domain = mail.returns.as_deref().and_then(Mail::domain_of).unwrap_or_else(|| domain.clone());
-    let mut records = vec![DnsRecord { purpose: "SPF", name: envelope_domain, value: Mail::SPF_RECORD.to_owned() }];
+    let mut records =
+        vec![DnsRecord { purpose: "SPF", name: envelope_domain, value: Mail::SPF_RECORD.to_owned() }];
     // The check reports a key that is unusable.
-    let signer =
-        mail.dkim.as_ref().and_then(|dkim| Signer::new(&domain, &dkim.selector, dkim.key.read().ok()?.expose()).ok());
+    let signer = mail
+        .dkim
+        .as_ref()
+        .and_then(|dkim| Signer::new(&domain, &dkim.selector, dkim.key.read().ok()?.expose()).ok());
     if let Some(signer) = signer {
         records.push(DnsRecord { purpose: "DKIM", name: signer.record_name(), value: signer.record() });
     }
-    records.push(DnsRecord { purpose: "DMARC", name: format!("_dmarc.{domain}"), value: Mail::dmarc_record(&domain) });
+    records.push(DnsRecord {
+        purpose: "DMARC",
+        name: format!("_dmarc.{domain}"),
+        value: Mail::dmarc_record(&domain),
+    });
     records
 }
 

@@ -1,15 +1,13 @@
 //! The payment gateway and its keys.
 
 use marquee_cluster::context::NodeContext;
-use marquee_config::{GatewayKind, Payments, PublicUrl, Settings};
+use marquee_config::{GatewayKind, NO_GATEWAY, Payments, PublicUrl, Settings};
 
 use super::{SettingsChange, missing_secret};
 use crate::operations::operators_without_second_factor;
 use crate::{Problem, RequestContext};
 
-/// The name of each gateway in `cluster.payments.gateway`.
-const GATEWAYS: [(GatewayKind, &str); 3] =
-    [(GatewayKind::Sandbox, "sandbox"), (GatewayKind::Stripe, "stripe"), (GatewayKind::None, "none")];
+const GATEWAYS: [GatewayKind; 3] = [GatewayKind::Sandbox, GatewayKind::Stripe, GatewayKind::None];
 /// The settings in `cluster.payments` that belong to one gateway, and must not carry over to another.
 const GATEWAY_SETTINGS: [&str; 6] =
     ["url", "public_url", "api_key", "publishable_key", "webhook_secret", "connect_webhook_secret"];
@@ -33,8 +31,12 @@ pub struct PaymentsInput {
 
 /// Returns the value of `cluster.payments.gateway` for a gateway.
 #[must_use]
-pub fn gateway_name(gateway: GatewayKind) -> &'static str {
-    GATEWAYS.iter().find(|(kind, _name)| *kind == gateway).map_or("", |(_kind, name)| name)
+pub const fn gateway_name(gateway: GatewayKind) -> &'static str {
+    match gateway {
+        GatewayKind::Sandbox => "sandbox",
+        GatewayKind::Stripe => "stripe",
+        GatewayKind::None => NO_GATEWAY,
+    }
 }
 
 /// Builds the change.
@@ -42,11 +44,11 @@ pub fn gateway_name(gateway: GatewayKind) -> &'static str {
 /// # Errors
 /// If the gateway is unknown, or Stripe's API key is missing. It is missing unless the gateway and URL are unchanged.
 pub fn change(current: &Payments, input: &PaymentsInput) -> Result<SettingsChange, Problem> {
-    let Some(&(gateway, name)) = GATEWAYS.iter().find(|(_kind, name)| *name == input.gateway) else {
+    let Some(gateway) = GATEWAYS.into_iter().find(|kind| gateway_name(*kind) == input.gateway) else {
         return Err(Problem::invalid("/gateway", "must be one of the listed values"));
     };
     let mut change = SettingsChange::sensitive();
-    change.set_text("cluster.payments.gateway", name);
+    change.set_text("cluster.payments.gateway", gateway_name(gateway));
     let is_stripe = gateway == GatewayKind::Stripe;
     let is_same_url = current.url.as_ref().map_or("", PublicUrl::as_str) == input.url.trim_end_matches('/');
     let is_same_server = gateway == current.gateway && (is_same_url || !is_stripe);

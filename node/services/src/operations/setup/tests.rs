@@ -40,7 +40,10 @@ fn applied(change: &SettingsChange) -> SharedSettings {
 #[track_caller]
 fn assert_needs_secret(result: Result<SettingsChange, Problem>, pointer: &str) {
     let problem = result.err().expect("the stored secret must not be kept");
-    assert_eq!([problem.errors()[0].pointer.as_str(), problem.errors()[0].detail.as_str()], [pointer, SECRET_AGAIN]);
+    assert_eq!(
+        [problem.errors()[0].pointer.as_str(), problem.errors()[0].detail.as_str()],
+        [pointer, SECRET_AGAIN]
+    );
 }
 
 #[tokio::test]
@@ -76,7 +79,9 @@ fn stripe_secrets_are_kept_only_for_the_same_url_and_mode() {
     ] {
         let values = applied(&payments::change(&current, &input).unwrap());
         assert_eq!(values.keys().any(|key| key == "cluster.payments.webhook_secret"), keeps_webhook_secret);
-        assert!(!values.canonical_value("cluster.payments.api_key").unwrap_or_default().contains("sk_test_1"));
+        assert!(
+            !values.canonical_value("cluster.payments.api_key").unwrap_or_default().contains("sk_test_1")
+        );
     }
 }
 

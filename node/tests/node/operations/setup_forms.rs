@@ -1,0 +1,126 @@
+//! The forms of the operator's setup, on a cluster with replicated settings.
+
+use marquee_config::GatewayKind;
+use marquee_mail::MailCatcher;
+use serde_json::json;
+
+use super::administration::PASSWORD;
+use super::cluster_settings::{ADOPTION, PATH, restart_with_file, wait_for_response};
+use crate::accounts::two_factor::enroll;
+use crate::back_office::invalid_fields;
+use crate::fixtures::test_cluster::TestCluster;
+use crate::web::pages::{Browser, body_text, field_value};
+
+const COMPANY: &str = "/cluster/setup/company";
+const EMAIL: &str = "/cluster/setup/email";
+const PAYMENTS: &str = "/cluster/setup/payments";
+const ARCHIVE: &str = "/cluster/setup/archive";
+const SMTP_PASSWORD: &str = "only-for-the-smtp-server";
+
+async fn open_cluster() -> TestCluster {
+    let mut cluster = TestCluster::open(1, 1).await;
+    // The short delay also shortens the interval at which second factors are checked.
+    restart_with_file(&mut cluster, 1, "mail.alert_after = '4s'").await;
+    assert_eq!(cluster.send(1, "POST", ADOPTION, &json!({})).await.json()["version"], 1);
+    cluster
+}
+
+async fn fill_in_company(operator: &mut Browser<'_>) {
+    let page = operator.get(COMPANY).await;
+    assert!(body_text(&page).contains("[SELLER NAME AND LEGAL FORM]"), "the form starts from the templates");
+    let original = field_value(&page, "original");
+    let fields = |name: &'static str| {
+        [
+            ("original", original.as_str()),
+            ("name", name),
+            ("address", "21 Bankside\r\nLondon"),
+            ("email", "help@example.org"),
+            ("terms", "You buy from [SELLER NAME], [POSTAL ADDRESS]."),
+            ("privacy", "Write to [E-MAIL ADDRESS]."),
+            ("imprint", "Imprint"),
+        ]
+    };
+    assert_eq!(operator.submit(&page, COMPANY, &fields("Globe Ltd")).await.status, 303);
+    assert_eq!(operator.submit_once(&page, COMPANY, &fields("Rose Ltd")).await.status, 412);
+    assert!(
+        body_text(&operator.get("/terms").await).contains("You buy from Globe Ltd, 21 Bankside, London.")
+    );
+    assert!(body_text(&operator.get(COMPANY).await).contains("launch-check-passed"));
+}
+
+async fn set_up_email(operator: &mut Browser<'_>, cluster: &TestCluster) {
+    let catcher = MailCatcher::start().await.unwrap();
+    let url = catcher.smtp_url();
+    let page = operator.get(EMAIL).await;
+    let server =
+        [("from", "Globe <tickets@example.org>"), ("url", url.as_str()), ("signed_by_server", "true")];
+    let with_password = [&server[..], &[("user", "globe"), ("password", SMTP_PASSWORD)]].concat();
+    assert_eq!(operator.submit(&page, EMAIL, &with_password).await.status, 303);
+    let page = operator.get(EMAIL).await;
+    assert!(body_text(&page).contains("_dmarc.example.org") && !body_text(&page).contains(SMTP_PASSWORD));
+    let other_user = [&server[..], &[("user", "rose")]].concat();
+    assert_eq!(invalid_fields(&operator.submit(&page, EMAIL, &other_user).await), ["password"]);
+
+    assert_eq!(operator.submit(&page, EMAIL, &server[..2]).await.status, 303);
+    assert!(cluster.app(1).settings().cluster.mail.dkim.is_some());
+    let page = operator.get(EMAIL).await;
+    let html = body_text(&page);
+    assert!(
+        html.contains("marquee._domainkey.example.org") && html.contains("accepted the connection"),
+        "{html}"
+    );
+    assert!(!html.contains("PRIVATE KEY"));
+    let sent = operator.submit(&page, "/cluster/setup/email/test", &[("to", "ann@example.org")]).await;
+    assert!(body_text(&sent).contains("test e-mail sent"), "{}", body_text(&sent));
+    assert!(catcher.messages().iter().any(|message| message.to == ["ann@example.org"]));
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn forms_change_the_settings_and_going_live_needs_a_second_factor() {
+    let cluster = open_cluster().await;
+    let app = cluster.app(1).clone();
+    app.health.set_setup_checker(marquee_node::cli::run_setup_check);
+    let address = cluster.address(1);
+    let mut operator = Browser::on_host(&address, "localhost");
+    operator.cookies.insert("marquee_access".to_owned(), cluster.operator_token().to_owned());
+    Box::pin(fill_in_company(&mut operator)).await;
+    Box::pin(set_up_email(&mut operator, &cluster)).await;
+
+    let folder = tempfile::tempdir().unwrap();
+    std::fs::write(folder.path().join("file"), "").unwrap();
+    let [unusable, usable] =
+        ["file/archive", "archive"].map(|name| folder.path().join(name).display().to_string());
+    let page = operator.get(ARCHIVE).await;
+    let rejected = operator.submit(&page, ARCHIVE, &[("location", unusable.as_str())]).await;
+    assert_eq!(invalid_fields(&rejected), ["location"]);
+    assert_eq!(app.settings().cluster.archive.location, None);
+    assert_eq!(operator.submit(&page, ARCHIVE, &[("location", usable.as_str())]).await.status, 303);
+    assert!(app.settings().cluster.archive.key().is_some());
+
+    // Opening the payments form would check the sandbox gateway, which this test does not run.
+    let rejected = operator.submit(&page, PAYMENTS, &[("gateway", "none")]).await;
+    assert_eq!(invalid_fields(&rejected), ["gateway"]);
+    let bearer = format!("Bearer {}", cluster.operator_token());
+    let (code, _recovery) = enroll(address, &bearer, PASSWORD, app.now_ms()).await;
+    let warned = operator.submit(&page, PAYMENTS, &[("gateway", "none")]).await;
+    assert!(body_text(&warned).contains("ends test mode for good"), "{}", body_text(&warned));
+    let digest = field_value(&warned, "confirmed_warnings");
+    let fields = [("gateway", "none"), ("confirmed_warnings", digest.as_str()), ("code", code.as_str())];
+    assert!(body_text(&operator.submit(&page, PAYMENTS, &fields[..2]).await).contains("code-required"));
+    assert_eq!(app.settings().cluster.payments.gateway, GatewayKind::Sandbox);
+    assert_eq!(operator.submit(&page, PAYMENTS, &fields).await.status, 303);
+    assert!(app.settings().cluster.payments.is_off());
+    cluster.stop_all().await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn live_installation_reports_operators_without_a_second_factor() {
+    let cluster = open_cluster().await;
+    let change = json!({"set": {"cluster.payments.gateway": "none"}});
+    assert_eq!(cluster.send(1, "PUT", PATH, &change).await.status, 200);
+    wait_for_response(&cluster, "/v1/cluster", |status| {
+        status["notices"].to_string().contains("second-factor-missing")
+    })
+    .await;
+    cluster.stop_all().await;
+}
