@@ -92,6 +92,7 @@ pub use secret::{Secret, SecretError, SecretSource};
 pub use seller::Seller;
 pub use selling::SalesDefaults;
 pub use settings::{Cluster, Settings};
+pub use sharing::recovery::{RecoveredConfiguration, RecoveryFile, RecoveryFileError, RecoveryPaths};
 pub use sharing::values::{InvalidSetting, SharedSettings};
 pub use sharing::{ClusterSettingsExport, SettingsSource};
 pub use shop::{Shop, ShopNames};

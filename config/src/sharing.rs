@@ -1,7 +1,8 @@
-//! Exports a node's `[cluster.…]` settings, and the files that they refer to, for a node that joins or for
-//! replication.
+//! Exports a node's `[cluster.…]` settings, and the files that they refer to, for a node that joins, for
+//! replication or for the recovery file.
 
 mod embedding;
+pub(crate) mod recovery;
 pub(crate) mod values;
 
 use std::fs;
@@ -42,8 +43,11 @@ const PAGES_SETTING: &str = "seller.pages";
 const FILES_BYTES_MAX: usize = 8 << 20;
 
 /// A node's settings, with the cluster settings as they were written.
+#[derive(Clone)]
 pub struct SettingsSource {
     settings: Settings,
+    /// All sections except `cluster`.
+    node: Table,
     cluster: Table,
     sets_cache: bool,
 }
@@ -68,10 +72,10 @@ impl SettingsSource {
     pub fn load(path: &Path) -> Option<Self> {
         let text = path.is_file().then(|| fs::read_to_string(path).ok())??;
         let settings = Settings::parse(&text, "").ok()?;
-        let root: Table = text.parse().ok()?;
-        let cluster = root.get("cluster").and_then(Value::as_table).cloned().unwrap_or_default();
-        let sets_cache = root.get("storage").is_some_and(|storage| storage.get("cache").is_some());
-        Some(Self { settings, cluster, sets_cache })
+        let mut node: Table = text.parse().ok()?;
+        let cluster = node.remove("cluster").as_ref().and_then(Value::as_table).cloned().unwrap_or_default();
+        let sets_cache = node.get("storage").is_some_and(|storage| storage.get("cache").is_some());
+        Some(Self { settings, node, cluster, sets_cache })
     }
 
     /// Returns the cluster settings as they were written.

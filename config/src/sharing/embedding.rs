@@ -16,7 +16,7 @@ use super::{read_limited, secret_source};
 use crate::redaction::{REDACTED, redact_url};
 use crate::{SecretSource, archive};
 
-const ARCHIVE_KEY: &str = "cluster.archive.key_file";
+pub(super) const ARCHIVE_KEY: &str = "cluster.archive.key_file";
 const APPLE_PAY: &str = "cluster.payments.apple_pay_file";
 const PAGES: &str = "cluster.seller.pages";
 /// The settings whose files each node writes to its disk.
@@ -138,7 +138,7 @@ fn read_pages(directory: &Path) -> Result<Value, String> {
     Ok(Value::Table(pages))
 }
 
-fn read_text(path: &Path) -> Result<String, String> {
+pub(super) fn read_text(path: &Path) -> Result<String, String> {
     let read = || -> io::Result<String> {
         // Reading a pipe would block, or take its content from the node.
         if !path.metadata()?.is_file() {

@@ -134,6 +134,10 @@ impl SharedSettings {
         self.0.keys().map(String::as_str)
     }
 
+    pub(super) fn entries(&self) -> impl Iterator<Item = (&str, &Value)> {
+        self.0.iter().map(|(key, value)| (key.as_str(), value))
+    }
+
     /// Returns the settings whose keys pass the filter.
     #[must_use]
     pub fn select(&self, filter: impl Fn(&str) -> bool) -> Self {

@@ -9,7 +9,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use futures_util::future::join_all;
 use marquee_compile_once::compile_once;
-use marquee_config::{CatalogQuotas, Settings, ShopNames};
+use marquee_config::{CatalogQuotas, Settings, SettingsSource, ShopNames};
 use marquee_ledger::store::command_log::ChainLink;
 use marquee_ledger::{AccountId, EventId, FatalError, Order, OrderId, PerformanceId};
 use marquee_replication::{GroupId, Level, NodeId};
@@ -104,6 +104,7 @@ pub struct NodeContext {
     has_gateway: AtomicBool,
     is_restore_unconfirmed: Arc<AtomicBool>,
     config_argument: OnceLock<String>,
+    settings_source: OnceLock<SettingsSource>,
     secret_files: OnceLock<SecretFiles>,
     settings_store: OnceLock<Arc<SettingsStore>>,
     catalog_quotas: OnceLock<CatalogQuotas>,
@@ -161,6 +162,7 @@ impl NodeContext {
             has_gateway: AtomicBool::new(true),
             is_restore_unconfirmed: Arc::default(),
             config_argument: OnceLock::new(),
+            settings_source: OnceLock::new(),
             secret_files: OnceLock::new(),
             settings_store: OnceLock::new(),
             catalog_quotas: OnceLock::new(),
@@ -207,6 +209,17 @@ impl NodeContext {
     #[must_use]
     pub fn config_argument(&self) -> &str {
         self.config_argument.get().map_or("FILE", String::as_str)
+    }
+
+    /// Sets the result of [`settings_source`](Self::settings_source). Only the first call has an effect.
+    pub fn set_settings_source(&self, source: SettingsSource) {
+        self.settings_source.get_or_init(|| source);
+    }
+
+    /// Returns the configuration file as it was when the node started, if that is a regular file.
+    #[must_use]
+    pub fn settings_source(&self) -> Option<&SettingsSource> {
+        self.settings_source.get()
     }
 
     /// Sets how the node reads and writes its secret files. Only the first call has an effect.

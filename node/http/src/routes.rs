@@ -965,6 +965,8 @@ routes! {
     GET    "/operator/site"                                       FullNode Operator                    Default Small Page 1 Never  NoStore Off    => OPERATOR_SITE;
     POST   "/operator/site"                                       FullNode Operator                    Default Small Page 1 Never  NoStore Change("cluster.settings.update") => OPERATOR_SITE_POST;
     POST   "/operator/repair"                                     FullNode Operator                    Default Small Page 1 Never  NoStore Change("cluster.repair.update") => PAGE_SELF_REPAIR_POST;
+    GET    "/operator/recovery-file"                              FullNode Operator                    Default Small Page 1 Never  NoStore Off    => OPERATOR_RECOVERY_FILE;
+    POST   "/operator/recovery-file"                              FullNode Operator                    Default Small Page 1 Never  NoStore Change("cluster.recovery-file.download") => OPERATOR_RECOVERY_FILE_POST;
     GET    "/session"                                             Anywhere Anyone                      Default Small Page 1 Never  NoStore Off    +SellerHost => PAGE_SESSION;
 
     // Public pages.

@@ -286,6 +286,8 @@ fn page_router(app: &App) -> Router<App> {
         .route(&routes::OPERATOR_SITE_POST, operations::site::save_site)
         .route(&routes::PAGE_CLUSTER, cluster::show_cluster_status)
         .route(&routes::PAGE_SELF_REPAIR_POST, cluster::update_self_repair)
+        .route(&routes::OPERATOR_RECOVERY_FILE, operations::recovery_file::show_recovery_file)
+        .route(&routes::OPERATOR_RECOVERY_FILE_POST, operations::recovery_file::download_recovery_file)
         .route(&routes::PAGE_STYLE_GUIDE, site::style_guide::show_style_guide)
         .route(&routes::PAGE_DEMO, demo::show_tour)
         .route(&routes::PAGE_DEMO_POST, demo::outage::switch_link)

@@ -230,7 +230,7 @@ enum Command {
     #[command(
         args_conflicts_with_subcommands = true,
         subcommand_negates_reqs = true,
-        after_help = "Examples:\n  marquee restore --from /backups/monday --key /root/backup.key --config node.toml\n  marquee restore --until 2027-01-04T09:30:00Z --replace-cluster --config node.toml"
+        after_help = "Examples:\n  marquee restore --recovery-file marquee-recovery.toml\n  marquee restore --from /backups/monday --key /root/backup.key --config node.toml\n  marquee restore --until 2027-01-04T09:30:00Z --replace-cluster --config node.toml"
     )]
     Restore {
         #[command(subcommand)]

@@ -1,9 +1,11 @@
 //! `marquee restore` and `marquee restore confirm`.
 
+use std::path::PathBuf;
 use std::process::ExitCode;
 use std::time::Duration;
 
 use clap::Args;
+use clap::builder::ArgPredicate;
 use marquee_cluster::settings::SettingsFile;
 use marquee_config::Settings;
 use marquee_ledger::plural::counted;
@@ -19,6 +21,8 @@ use super::backup::{
 use super::cluster::printed_commands::ConnectionOptions;
 use super::cluster::recovery_steps::{FIRST_STEP, REENROLLMENT_STEP, number_steps};
 use super::deadline::Deadline;
+use super::default_config::DEFAULT_FILE;
+use super::setup::recovery::with_recovered_settings;
 use super::{CliError, DataDirArgs, build_runtime, output, prompt};
 
 const QUESTION: &str = "Does this node replace the old cluster? It then resumes payments, refunds, messages and continuous \
@@ -36,13 +40,49 @@ pub(super) struct RestoreArgs {
     #[arg(long)]
     replace_cluster: bool,
     /// Replace the restored cluster settings with those of --config at the first start.
-    #[arg(long)]
+    #[arg(long, conflicts_with = "recovery_file")]
     settings_from_file: bool,
     #[command(flatten)]
-    folder: DataDirArgs,
+    target: TargetArgs,
     /// Print the result as JSON.
     #[arg(long)]
     json: bool,
+}
+
+/// The node to restore.
+#[derive(Debug, Args)]
+struct TargetArgs {
+    /// The recovery file from the setup page, which has the node's configuration and opens the archive.
+    #[arg(long, value_name = "FILE")]
+    recovery_file: Option<PathBuf>,
+    /// The node's configuration file. With --recovery-file, it is created unless it exists, and defaults to
+    /// /etc/marquee/node.toml.
+    #[arg(
+        long,
+        value_name = "FILE",
+        required_unless_present_any = ["data", "recovery_file"],
+        default_value_if("recovery_file", ArgPredicate::IsPresent, DEFAULT_FILE)
+    )]
+    config: Option<PathBuf>,
+    /// The data directory, with default values for all other settings.
+    #[arg(long, value_name = "DIR", conflicts_with_all = ["config", "recovery_file", "data_dir"])]
+    data: Option<PathBuf>,
+    /// With --recovery-file, the data directory of the new configuration. Default: that of the former node.
+    #[arg(long, value_name = "DIR", requires = "recovery_file")]
+    data_dir: Option<PathBuf>,
+}
+
+impl TargetArgs {
+    fn with_settings<T>(
+        &self,
+        restore: impl FnOnce(&Settings) -> Result<T, CliError>,
+    ) -> Result<T, CliError> {
+        if let (Some(file), Some(config)) = (&self.recovery_file, &self.config) {
+            return with_recovered_settings(file, config, self.data_dir.as_deref(), restore);
+        }
+        let folder = DataDirArgs { config: self.config.clone(), data: self.data.clone() };
+        restore(&folder.settings_for_new_dir()?)
+    }
 }
 
 #[derive(Serialize)]
@@ -58,22 +98,17 @@ struct RestoreOutput<'c> {
 }
 
 pub(super) fn run(arguments: RestoreArgs) -> Result<ExitCode, CliError> {
-    let RestoreArgs { source, accept_loss, replace_cluster, settings_from_file, folder, json } = arguments;
-    let settings = &folder.settings_for_new_dir()?;
-    let store = store_options(settings)?;
-    let certificate_lifetime = settings.cluster.trust.certificate_lifetime;
+    let RestoreArgs { source, accept_loss, replace_cluster, settings_from_file, target, json } = arguments;
     let tolerance = Tolerance { gaps: accept_loss, unreadable_decisions: true };
-    let (restored, decisions) = source.read_with(settings, tolerance, |source, excluded| {
-        Ok(backup::restore_from(
-            source,
-            &store,
-            RestoreOptions {
-                certificate_lifetime,
-                accept_loss,
-                excluded,
-                report_discarded: Some(output::notice),
-            },
-        )?)
+    let (store, (restored, decisions)) = target.with_settings(|settings| {
+        let store = store_options(settings)?;
+        let certificate_lifetime = settings.cluster.trust.certificate_lifetime;
+        let result = source.read_with(settings, tolerance, |source, excluded| {
+            let report_discarded: Option<fn(&str)> = Some(output::notice);
+            let options = RestoreOptions { certificate_lifetime, accept_loss, excluded, report_discarded };
+            Ok(backup::restore_from(source, &store, options)?)
+        })?;
+        Ok((store, result))
     })?;
     if settings_from_file && SettingsFile::exists(&store.data_dir) {
         SettingsFile::new(&store.data_dir, &SecretFiles::new(store.key.as_ref()))
@@ -83,7 +118,7 @@ pub(super) fn run(arguments: RestoreArgs) -> Result<ExitCode, CliError> {
     report_coverage(&contents.stale, &[]);
     let status = exit_status(report_violations(&restored.found, &contents.problems), true);
     let data_dir = store.data_dir.display().to_string();
-    let options = folder
+    let options = target
         .config
         .as_deref()
         .map_or_else(|| ConnectionOptions::for_data_dir(&store.data_dir), ConnectionOptions::local);

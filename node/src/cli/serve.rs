@@ -106,6 +106,9 @@ async fn serve(
     if let Some(path) = config.and_then(|config| std::path::absolute(config).ok()) {
         node.app().replica.context().set_config_argument(shell_quote(&path.to_string_lossy()));
     }
+    if let Some(source) = &source {
+        node.app().replica.context().set_settings_source(source.clone());
+    }
     if let Some((net, source)) = node.net().zip(source) {
         net.settings_source.get_or_init(|| source);
     }

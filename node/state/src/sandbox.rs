@@ -23,6 +23,8 @@ use crate::webhooks::Endpoint;
 
 /// The name of the directory's record that shows whether the installation has only ever used test payments.
 pub const PAYMENT_MODE_RECORD: &str = "payment-mode";
+/// The name of the directory's record of the last download of the recovery file.
+pub const RECOVERY_FILE_RECORD: &str = "recovery-file";
 
 /// The number of rows in one command.
 const BATCH_ROWS: usize = 256;
@@ -161,6 +163,7 @@ fn is_gateway_record(name: &str) -> Result<bool, FatalError> {
         | PAYMENT_MODE_RECORD
         | PENDING_ERASURES_RECORD
         | PENDING_EMAIL_CHANGES_RECORD
+        | RECOVERY_FILE_RECORD
         | "repair"
         | "erased"
         | "site" => Ok(false),

@@ -75,6 +75,7 @@ export const CUSTOMER_PAGES = [
   { name: "letters", path: (world) => world.letters(), unlisted: true },
   { name: "operator-setup", path: () => "/cluster/setup", as: "operator", unlisted: true },
   { name: "operator-site", path: () => "/operator/site", as: "operator", unlisted: true },
+  { name: "operator-recovery-file", path: () => "/operator/recovery-file", as: "operator", unlisted: true },
   { name: "cluster", path: () => "/operator/cluster", as: "operator", unlisted: true },
 ];
 

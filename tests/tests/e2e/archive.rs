@@ -2,6 +2,7 @@
 
 mod decisions;
 mod discarded;
+mod recovery_file;
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -190,6 +191,7 @@ async fn archive_in_a_directory_restores_a_point_in_time_and_detects_damage() {
     let between = sell_kill_and_restore(&fixture).await;
 
     let archive = folder.path().join("archive");
+    recovery_file::restore_on_a_new_machine(&archive, 5).await;
     assert_eq!(objects(&archive, "snapshots").len(), 1, "a restart needs no snapshot");
     let segments = objects(&archive, "log");
     // The first segment precedes the snapshot. This one has the first sale, or follows it.

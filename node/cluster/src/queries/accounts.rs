@@ -4,6 +4,7 @@ use crate::queries::ConfinedAccess;
 use crate::remote_query;
 use marquee_ledger::{AccountId, EventId, OrderId};
 use marquee_state::accounts::event_lists::EventList;
+use marquee_state::accounts::passwords::PasswordHash;
 use marquee_state::accounts::{Account, Follow, SessionId};
 use marquee_state::reviews::Review;
 use serde::{Deserialize, Serialize};
@@ -62,6 +63,24 @@ impl ReadQuery for SessionCredentialQuery {
             return Ok(None);
         }
         Ok(state.accounts().credential(self.account)?.map(|credential| credential.number))
+    }
+}
+
+/// Returns an account's password hash, for a check that must run on the requesting full node.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub struct PasswordHashQuery(pub AccountId);
+
+remote_query!(PasswordHash(PasswordHashQuery));
+
+impl ReadQuery for PasswordHashQuery {
+    type Answer = Option<PasswordHash>;
+
+    fn shards(&self) -> Vec<u32> {
+        vec![self.0.partition()]
+    }
+
+    fn read(self, _replica: &Replica, state: &Snapshot) -> Result<Self::Answer, Failure> {
+        Ok(state.accounts().credential(self.0)?.map(|credential| credential.password))
     }
 }
 

@@ -2,5 +2,6 @@
 
 pub(crate) mod cluster;
 pub mod demo;
+pub(crate) mod recovery_file;
 pub(crate) mod setup;
 pub(crate) mod site;

@@ -13,6 +13,7 @@ use marquee_services::problem::Problem;
 use marquee_state::accounts::{Role, Roles};
 use marquee_state::sandbox::PAYMENT_MODE_RECORD;
 
+use super::recovery_file::RecoveryStep;
 use crate::site::legal::{missing_settings, settings_command};
 use crate::site::page_context::{NavItem, PageContext, PageLayout};
 
@@ -21,6 +22,7 @@ use crate::site::page_context::{NavItem, PageContext, PageLayout};
 struct SetupPage {
     frame: PageLayout,
     steps: Vec<SetupStep>,
+    recovery: RecoveryStep,
 }
 
 struct SetupStep {
@@ -48,7 +50,8 @@ pub(crate) async fn show_checklist(page_context: PageContext) -> Result<Response
     page_context.context().require(Role::Operator)?;
     let record = page_context.app.replica.context().named_record(PAYMENT_MODE_RECORD).await?;
     let steps = build_steps(&page_context.app, PaymentMode::from_record(&record))?;
-    page_context.render(&SetupPage { frame: page_context.layout(NavItem::Cluster), steps })
+    let recovery = RecoveryStep::load(&page_context).await?;
+    page_context.render(&SetupPage { frame: page_context.layout(NavItem::Cluster), steps, recovery })
 }
 
 fn build_steps(app: &App, mode: PaymentMode) -> Result<Vec<SetupStep>, Problem> {

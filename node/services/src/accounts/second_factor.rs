@@ -2,16 +2,19 @@
 
 use std::time::Duration;
 
+use marquee_cluster::queries::accounts::PasswordHashQuery;
 use marquee_cluster::replica::{Failure, Replica};
 use marquee_compile_once::compile_once;
 use marquee_ledger::{AccountId, RequestKey};
 use marquee_state::accounts::command::{Command, Outcome, Refusal};
+use marquee_state::accounts::passwords::PasswordCheck;
 use marquee_state::accounts::second_factor::{
     OneTimeCode, SecondFactorAction, SecondFactorNotice, TotpSecret, recovery_codes,
 };
 use marquee_state::accounts::{Claims, EmailAddress, Password, Role};
 use marquee_state::keys::random_bytes;
 use marquee_state::messages::{MessageDraft, MessageId, MessageSubject};
+use marquee_state::partition::Partition;
 
 use crate::accounts::{AccountService, Error, load_account};
 use crate::messaging::queueing::queue_messages;
@@ -122,6 +125,25 @@ impl AccountService<'_> {
         let action = SecondFactorAction::ReplaceRecoveryCodes { code, recovery };
         submit(self.replica, request.by.account, Some(key_for_code(request.key, code)), action).await?;
         Ok(codes)
+    }
+
+    /// Checks the password, and uses up a code. Unlike [`confirm`], it fails without a second factor, and for a repeated
+    /// request. Works with a replica of any group.
+    pub(super) async fn reauthenticate(
+        &self,
+        account: AccountId,
+        password: Password,
+        code: Option<&str>,
+    ) -> Result<(), Error> {
+        let node = self.replica.context();
+        let group = node.owning_group(Partition::Shard(account.partition()), self.replica.id());
+        let hash = node.query(group, PasswordHashQuery(account)).await?.ok_or(Refusal::UnknownAccount)?;
+        if matches!(self.passwords.check(password, Some(hash)).await?, PasswordCheck::Wrong) {
+            tracing::info!(%account, "request rejected: the current password is wrong");
+            return Err(Error::PasswordWrong);
+        }
+        let code = require_code(code)?;
+        submit(self.replica, account, Some(key_for_code(None, code)), SecondFactorAction::Confirm(code)).await
     }
 
     /// Disables the caller's two-factor authentication.

@@ -179,6 +179,13 @@ pub async fn disable_second_factor(
     Ok(())
 }
 
+/// Requires the caller's password and an unused one-time code, on any full node.
+pub(crate) async fn reauthenticate(context: &RequestContext, password: Password) -> Result<(), Problem> {
+    let request = context.change_request(None)?;
+    let accounts = context.accounts();
+    limited(context, true, accounts.reauthenticate(request.by.account, password, request.code)).await
+}
+
 /// Removes an account's lost second factor.
 ///
 /// # Errors

@@ -12,6 +12,7 @@ mod health_checks;
 mod ledger_counts;
 pub mod queries;
 mod quorums;
+pub mod recovery_file;
 mod removal_loss;
 mod self_repair;
 mod status_collection;

@@ -5,6 +5,7 @@
 
 mod configuration;
 pub(super) mod files;
+pub(super) mod recovery;
 
 use std::path::Path;
 use std::process::ExitCode;

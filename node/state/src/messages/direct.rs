@@ -55,6 +55,9 @@ pub enum DirectSubject {
     /// A notice to the recipient of a payment link that this performance was canceled.
     #[stored(since = 23)]
     ReservationCanceled(PerformanceId),
+    /// A notice to an operator that this account downloaded the recovery file at this time, in Unix milliseconds.
+    #[stored(since = 23, fields = 2)]
+    RecoveryFileDownloaded(AccountId, u64),
 }
 
 /// The start or end of a problem with a venue's box office node.
@@ -138,6 +141,7 @@ impl DirectSubject {
             | Self::LostPaymentRefunded(..)
             | Self::PasswordChanged(_)
             | Self::PersonalDataLink(_)
+            | Self::RecoveryFileDownloaded(..)
             | Self::BoxOffice(..) => None,
         }
     }

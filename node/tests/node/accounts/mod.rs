@@ -4,5 +4,5 @@ pub(crate) mod access_matrix;
 pub(crate) mod email_verification;
 pub(crate) mod reviews_and_follows;
 pub(crate) mod sessions;
-mod two_factor;
+pub(crate) mod two_factor;
 mod watchlists;

@@ -39,7 +39,12 @@ async fn call(
 }
 
 /// Enrolls the session's account. Returns the next unused code from its app, and its recovery codes.
-async fn enroll(node: SocketAddr, bearer: &str, password: &str, now_ms: u64) -> (String, Vec<String>) {
+pub(crate) async fn enroll(
+    node: SocketAddr,
+    bearer: &str,
+    password: &str,
+    now_ms: u64,
+) -> (String, Vec<String>) {
     let headers = [("authorization", bearer)];
     assert!(call(node, "GET", TWO_FACTOR, &headers, &json!({})).await.json()["secret"].is_null());
     let confirmation = json!({"current_password": password});

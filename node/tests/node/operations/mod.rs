@@ -19,6 +19,7 @@ mod operator_setup;
 mod peer_names;
 mod queries;
 mod rebalance;
+mod recovery_file;
 mod release_assets;
 mod self_repair;
 mod shard_moves;

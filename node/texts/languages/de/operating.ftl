@@ -313,6 +313,19 @@ cluster-takeover-open = { $count ->
    *[other] { $count } Bestellungen strittig
 }
 
+recovery-file = Wiederherstellungsdatei
+recovery-file-text = Wenn Sie diesen Server verlieren, genügen diese Datei und das Archiv, um ihn wiederherzustellen. Bewahren Sie sie in einem Passwortmanager auf, nicht auf dem Server.
+recovery-file-no-archive = Richten Sie zuerst das Archiv ein.
+recovery-file-unavailable = Die Datei kann nicht erstellt werden: { $reason }
+recovery-file-missing = Die Datei wurde noch nicht heruntergeladen.
+recovery-file-outdated = Die Datei vom { $time } ist veraltet, weil sich die Einstellungen des Archivs oder die Konfiguration dieses Knotens geändert haben. Laden Sie sie erneut herunter.
+recovery-file-current = Die Datei vom { $time } ist aktuell.
+recovery-file-needs-code = Schalten Sie zum Herunterladen die Zwei-Faktor-Authentifizierung ein.
+recovery-file-warning = Wer diese Datei hat, kann alle Daten lesen und das Archiv löschen. Alle Betreiber erhalten eine E-Mail über den Download.
+recovery-file-download = Wiederherstellungsdatei herunterladen
+recovery-file-email = Die Wiederherstellungsdatei wurde heruntergeladen
+recovery-file-email-text = Das unten genannte Betreiberkonto hat die Wiederherstellungsdatei heruntergeladen, die Zugriff auf alle Daten im Archiv gibt. Wenn Sie das nicht erwartet haben, sichern Sie dieses Konto, widerrufen Sie die Zugangsdaten des Archivs und richten Sie ein neues Archiv mit einem neuen Schlüssel ein.
+
 repair-title = Selbstreparatur
 repair-is-on = Die Selbstreparatur ist eingeschaltet.
 repair-is-off = Die Selbstreparatur ist ausgeschaltet. Die Einstellung `cluster.repair.enabled` schaltet sie ein.

@@ -310,6 +310,19 @@ cluster-takeover-open = { $count ->
    *[other] { $count } conflicting orders
 }
 
+recovery-file = Recovery file
+recovery-file-text = If you lose this server, this file and the archive are all that you need to restore it. Keep it in a password manager, not on the server.
+recovery-file-no-archive = Set up the archive first.
+recovery-file-unavailable = The file cannot be created: { $reason }
+recovery-file-missing = Nobody has downloaded the file yet.
+recovery-file-outdated = The file from { $time } is out of date, because the archive’s settings or this node’s configuration have changed. Download it again.
+recovery-file-current = The file from { $time } is up to date.
+recovery-file-needs-code = To download it, turn on two-factor authentication.
+recovery-file-warning = Anyone with this file can read all data and delete the archive. Every operator gets an e-mail about the download.
+recovery-file-download = Download recovery file
+recovery-file-email = The recovery file was downloaded
+recovery-file-email-text = The operator below downloaded the recovery file, which gives access to all data in the archive. If you did not expect this, secure that account, revoke the archive’s credentials, and set up a new archive with a new key.
+
 repair-title = Self-repair
 repair-is-on = Self-repair is on.
 repair-is-off = Self-repair is off. The setting `cluster.repair.enabled` turns it on.

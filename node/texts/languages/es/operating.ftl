@@ -313,6 +313,19 @@ cluster-takeover-open = { $count ->
    *[other] { $count } pedidos en conflicto
 }
 
+recovery-file = Archivo de recuperación
+recovery-file-text = Si pierde este servidor, basta con este archivo y la copia continua para restaurarlo. Guárdelo en un gestor de contraseñas, no en el servidor.
+recovery-file-no-archive = Configure primero la copia continua.
+recovery-file-unavailable = No se puede crear el archivo: { $reason }
+recovery-file-missing = Nadie ha descargado aún el archivo.
+recovery-file-outdated = El archivo del { $time } está desactualizado, porque han cambiado los ajustes de la copia continua o la configuración de este nodo. Descárguelo de nuevo.
+recovery-file-current = El archivo del { $time } está al día.
+recovery-file-needs-code = Para descargarlo, active la autenticación en dos pasos.
+recovery-file-warning = Quien tenga este archivo puede leer todos los datos y borrar la copia continua. Todos los operadores reciben un correo sobre la descarga.
+recovery-file-download = Descargar el archivo de recuperación
+recovery-file-email = Se ha descargado el archivo de recuperación
+recovery-file-email-text = El operador indicado abajo ha descargado el archivo de recuperación, que da acceso a todos los datos de la copia continua. Si no lo esperaba, proteja esa cuenta, revoque las credenciales de la copia y configure una nueva con otra clave.
+
 repair-title = Reparación automática
 repair-is-on = La reparación automática está activada.
 repair-is-off = La reparación automática está desactivada. Se activa con el ajuste `cluster.repair.enabled`.

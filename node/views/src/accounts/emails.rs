@@ -1,10 +1,11 @@
 //! Account security e-mails: e-mail address verification and changes, sign-in alerts, two-factor notices and invitations.
 
 use jiff::tz::TimeZone;
-use marquee_ledger::{OrganizationId, VenueId};
+use marquee_ledger::{AccountId, OrganizationId, VenueId};
 use marquee_services::accounts::signed_links::{AccountLink, LinkAction};
 use marquee_services::organizations::owner_notices::OwnerNotice;
 use marquee_services::organizations::record_or_implicit;
+use marquee_services::problem::Problem;
 use marquee_state::accounts::UserAgent;
 use marquee_state::messages::{BoxOfficeNotice, HostNotice, Message, MessageSubject};
 use marquee_state::organizations::OrganizationStatus;
@@ -208,6 +209,26 @@ impl MessageComposer {
             foot: texts.t("two-factor-email-foot").into_owned(),
             ..EmailContent::with_title(texts, texts.t("email-password-changed").into_owned())
         }
+    }
+
+    /// Composes the notice to an operator that the account `by` has downloaded the recovery file.
+    pub(crate) async fn compose_recovery_file_notice(
+        &self,
+        texts: Texts,
+        by: AccountId,
+        at_ms: u64,
+    ) -> Result<EmailContent, Problem> {
+        let replica = &self.0.replica;
+        let account = replica.context().account(replica.id(), by).await?;
+        let operator = account.map_or_else(|| by.to_string(), |account| account.email.to_string());
+        let when = texts.format_time(at_ms, &TimeZone::UTC, 0).text;
+        let page = format!("{}/operator/audit", self.0.shop_url());
+        Ok(EmailContent {
+            paragraphs: vec![texts.t("recovery-file-email-text").into_owned()],
+            facts: vec![operator.into(), when.into()],
+            action: Some((texts.t("dashboard-nav-audit").into_owned(), page)),
+            ..EmailContent::with_title(texts, texts.t("recovery-file-email").into_owned())
+        })
     }
 
     /// Composes a sign-in alert with the time, the device, and links to end the session.

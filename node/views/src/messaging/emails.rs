@@ -249,6 +249,9 @@ impl MessageComposer {
                 compose_email_confirmation(&self.0, texts, *id, &draft.to).await?
             }
             DirectSubject::PasswordChanged(_account) => Some(self.compose_password_notice(texts)),
+            DirectSubject::RecoveryFileDownloaded(account, at_ms) => {
+                Some(self.compose_recovery_file_notice(texts, *account, *at_ms).await?)
+            }
             DirectSubject::PersonalDataLink(until_ms) => {
                 compose_link_email(&self.0, texts, &draft.to, *until_ms)
             }
