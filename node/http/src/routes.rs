@@ -976,6 +976,8 @@ routes! {
     POST   "/cluster/setup/seller"                                FullNode Operator                    Default Small Page 1 Never  NoStore Change("cluster.settings.update") => SETUP_SELLER_POST;
     POST   "/cluster/setup/email/test"                            FullNode Operator                    Default Small Page 4 Never  NoStore Change("cluster.test-email.create") => SETUP_TEST_EMAIL_POST;
     POST   "/operator/repair"                                     FullNode Operator                    Default Small Page 1 Never  NoStore Change("cluster.repair.update") => PAGE_SELF_REPAIR_POST;
+    GET    "/operator/recovery-file"                              FullNode Operator                    Default Small Page 1 Never  NoStore Off    => OPERATOR_RECOVERY_FILE;
+    POST   "/operator/recovery-file"                              FullNode Operator                    Default Small Page 1 Never  NoStore Change("cluster.recovery-file.download") => OPERATOR_RECOVERY_FILE_POST;
     GET    "/session"                                             Anywhere Anyone                      Default Small Page 1 Never  NoStore Off    +SellerHost => PAGE_SESSION;
 
     // Public pages.

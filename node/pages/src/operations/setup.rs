@@ -12,6 +12,7 @@ use marquee_services::problem::Problem;
 use marquee_state::accounts::{Role, Roles};
 use marquee_state::sandbox::PAYMENT_MODE_RECORD;
 
+use super::recovery_file::RecoveryStep;
 use crate::site::legal::missing_settings;
 use crate::site::page_context::{NavItem, PageContext, PageLayout, ok_within_timeout};
 
@@ -20,6 +21,7 @@ use crate::site::page_context::{NavItem, PageContext, PageLayout, ok_within_time
 struct SetupPage {
     frame: PageLayout,
     steps: Vec<SetupStep>,
+    recovery: RecoveryStep,
 }
 
 struct SetupStep {
@@ -47,7 +49,8 @@ pub(crate) async fn show_checklist(page_context: PageContext) -> Result<Response
     let unprotected =
         ok_within_timeout(operators_without_second_factor(page_context.app.replica.context())).await;
     let steps = build_steps(&page_context.app, PaymentMode::from_record(&record), unprotected.as_deref())?;
-    page_context.render(&SetupPage { frame: page_context.layout(NavItem::Cluster), steps })
+    let recovery = RecoveryStep::load(&page_context).await?;
+    page_context.render(&SetupPage { frame: page_context.layout(NavItem::Cluster), steps, recovery })
 }
 
 /// `unprotected` lists the operators without a second factor, if that is known.

@@ -13,6 +13,7 @@ mod ledger_counts;
 mod operator_accounts;
 pub mod queries;
 mod quorums;
+pub mod recovery_file;
 mod removal_loss;
 mod self_repair;
 pub mod setup;
