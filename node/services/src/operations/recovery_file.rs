@@ -2,8 +2,6 @@
 //!
 //! The file opens every backup of the cluster. It is therefore released only after the e-mails to the operators are queued.
 
-use std::collections::BTreeSet;
-
 use marquee_cluster::blocking::run_in_place;
 use marquee_cluster::context::NodeContext;
 use marquee_cluster::queries::accounts::OperatorEmailsQuery;
@@ -12,12 +10,11 @@ use marquee_compile_once::compile_once;
 use marquee_config::{RecoveryFile, RecoveryFileError};
 use marquee_ledger::AccountId;
 use marquee_state::accounts::{EmailAddress, Password, Role};
-use marquee_state::directory::SHARD_COUNT;
 use marquee_state::messages::{Command, DirectEmail, DirectSubject};
-use marquee_state::partition::Partition;
 use marquee_state::sandbox::RECOVERY_FILE_RECORD;
 use serde::{Deserialize, Serialize};
 
+use super::operator_accounts::find_operators;
 use crate::accounts::use_cases::reauthenticate;
 use crate::messaging::queueing::account_contact;
 use crate::{Problem, RequestContext, kinds};
@@ -135,12 +132,7 @@ fn collect(node: &NodeContext) -> Result<RecoveryFile, CollectError> {
 
 async fn notify_operators(replica: &Replica, by: AccountId, at_ms: u64) -> Result<(), Failure> {
     let node = replica.context();
-    let view = node.views.current();
-    let groups = BTreeSet::from_iter((0..SHARD_COUNT).map(|shard| view.group_of_shard(shard)));
-    let mut emails = BTreeSet::new();
-    for group in groups {
-        emails.extend(node.query_owner(group, Partition::Here, OperatorEmailsQuery).await?);
-    }
+    let emails = find_operators(node, OperatorEmailsQuery).await?;
     let cause = format!("recovery file {by} {at_ms}");
     for email in emails {
         let Ok(email) = email.parse::<EmailAddress>() else { continue };

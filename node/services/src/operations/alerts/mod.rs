@@ -19,7 +19,7 @@ use marquee_cluster::queries::ReadQuery;
 use marquee_cluster::queries::accounts::OperatorEmailsQuery;
 use marquee_compile_once::compile_once;
 use marquee_replication::GroupId;
-use marquee_state::directory::{DIRECTORY_GROUP, SHARD_COUNT};
+use marquee_state::directory::DIRECTORY_GROUP;
 use marquee_state::partition::Partition;
 use serde::{Deserialize, Serialize};
 use tokio::time::timeout;
@@ -27,7 +27,7 @@ use tokio::time::timeout;
 use self::emails::{AlertQueue, Sender};
 use self::owners::notify_venue_owners;
 use self::tracker::ProblemTracker;
-use super::operator_accounts::report_missing_second_factors;
+use super::operator_accounts::{account_groups, report_missing_second_factors};
 use super::{Condition, ConditionKind, backups, collect_cluster_status};
 use crate::NodeServices;
 
@@ -116,8 +116,7 @@ impl AlertState {
 
     /// A group that does not respond keeps its earlier list.
     async fn refresh_operators(&mut self, context: &NodeContext) {
-        let view = context.views.current();
-        let groups: BTreeSet<GroupId> = (0..SHARD_COUNT).map(|shard| view.group_of_shard(shard)).collect();
+        let groups = account_groups(context);
         let mut reads = Vec::new();
         for group in &groups {
             reads.push(read_operators(context, *group));
