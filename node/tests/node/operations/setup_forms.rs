@@ -63,6 +63,10 @@ async fn set_up_email(operator: &mut Browser<'_>, cluster: &TestCluster) {
 
     assert_eq!(operator.submit(&page, EMAIL, &server[..2]).await.status, 303);
     assert!(cluster.app(1).settings().cluster.mail.dkim.is_some());
+    let original = field_value(&page, "original");
+    let stale = [&with_password[..], &[("original", original.as_str())]].concat();
+    let rejected = operator.submit_once(&page, EMAIL, &stale).await;
+    assert_eq!(rejected.status, 412, "the account has changed since the form was opened");
     let page = operator.get(EMAIL).await;
     let html = body_text(&page);
     assert!(

@@ -63,8 +63,14 @@ impl FormState {
 
     /// Gives the fields that the user did not change their `current` values, and records any conflict. A submission
     /// without original values stays as it is. If the form is shown again, its original values are the current ones.
-    pub(crate) fn merged_with(mut self, current: &FormValues) -> Self {
-        let conflicts = merge(&mut self.fields, current);
+    pub(crate) fn merged_with(self, current: &FormValues) -> Self {
+        self.merged_except(current, &[])
+    }
+
+    /// Like [`merged_with`](Self::merged_with), but a newer value of a `pinned` field conflicts even if the user did not
+    /// change that field.
+    pub(crate) fn merged_except(mut self, current: &FormValues, pinned: &[&str]) -> Self {
+        let conflicts = merge(&mut self.fields, current, pinned);
         self.fields.remove_matching(|name| name == ORIGINAL);
         self.fields.push(ORIGINAL, current.original());
         if !conflicts.is_empty() {
@@ -110,7 +116,7 @@ impl FormState {
 }
 
 /// Updates the units that were only changed by somebody else, and returns those that conflict.
-fn merge(fields: &mut FormValues, current: &FormValues) -> Vec<String> {
+fn merge(fields: &mut FormValues, current: &FormValues, pinned: &[&str]) -> Vec<String> {
     let mut conflicts = Vec::new();
     if !fields.contains(ORIGINAL) {
         return conflicts;
@@ -131,7 +137,7 @@ fn merge(fields: &mut FormValues, current: &FormValues) -> Vec<String> {
         if is_original(unit, stored) {
             continue;
         }
-        if is_original(unit, typed) {
+        if is_original(unit, typed) && !pinned.contains(&unit) {
             fields.copy_unit(unit, current);
         } else if typed.map(with_two_decimals) != stored.map(with_two_decimals) {
             conflicts.push(unit.to_owned());

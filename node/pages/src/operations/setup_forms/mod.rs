@@ -29,6 +29,10 @@ use crate::site::page_context::{NavItem, PageContext, PageLayout, PostedForm, re
 
 /// The pointer of an error that concerns the settings as a whole.
 const SETTINGS_POINTER: &str = "/set";
+/// The fields that decide who receives a secret. Merging a newer value would send a typed secret to a server that the
+/// operator has not seen.
+const RECIPIENT_FIELDS: [&str; 7] =
+    ["gateway", "url", "user", "location", "endpoint", "region", "access_key_id"];
 
 #[derive(Template)]
 #[template(path = "operations/setup_form.html")]
@@ -194,7 +198,7 @@ pub(crate) async fn save_step(
     }
     if step != Step::Seller {
         setup::refresh(&context).await?;
-        form = form.merged_with(&step.stored_values(&page_context));
+        form = form.merged_except(&step.stored_values(&page_context), &RECIPIENT_FIELDS);
     }
     if !form.has_conflict() {
         let localizer = Localizer::new(&page_context);

@@ -39,6 +39,20 @@ pub fn change(current: &ArchiveSettings, input: &ArchiveInput) -> Result<Setting
         return Err(Problem::invalid("/location", "must be s3://BUCKET/PREFIX or an absolute path"));
     }
     let mut change = SettingsChange { tests_archive: true, ..SettingsChange::sensitive() };
+    if is_bucket {
+        require_text("/access_key_id", &input.access_key_id)?;
+    }
+    if is_bucket && input.secret_access_key.is_empty() {
+        // The bucket and the region are part of Amazon's host names.
+        let is_same_account = is_same_location
+            && current.endpoint.as_deref().unwrap_or_default() == input.endpoint
+            && current.region == input.region
+            && current.access_key_id.as_deref() == Some(input.access_key_id.as_str());
+        if !is_same_account {
+            return Err(missing_secret("/secret_access_key", current.secret_access_key.is_some()));
+        }
+        return Ok(change);
+    }
     change.set_text("cluster.archive.location", &input.location);
     if current.key_file.is_none() {
         change.set_secret("cluster.archive.key_file", &HEXLOWER.encode(&random_bytes::<32>()));
@@ -50,23 +64,12 @@ pub fn change(current: &ArchiveSettings, input: &ArchiveInput) -> Result<Setting
     ] {
         change.set_text(key, if is_bucket { text } else { "" });
     }
-    if !is_bucket {
-        change.unset(SECRET_KEY);
-        change.unset(SESSION_TOKEN_KEY);
-        return Ok(change);
-    }
-    require_text("/access_key_id", &input.access_key_id)?;
-    // The bucket and the region are part of Amazon's host names.
-    let is_same_account = is_same_location
-        && current.endpoint.as_deref().unwrap_or_default() == input.endpoint
-        && current.region == input.region
-        && current.access_key_id.as_deref() == Some(input.access_key_id.as_str());
-    if !input.secret_access_key.is_empty() {
+    if is_bucket {
         change.set_secret(SECRET_KEY, &input.secret_access_key);
-        change.unset(SESSION_TOKEN_KEY);
-    } else if !is_same_account {
-        return Err(missing_secret("/secret_access_key", current.secret_access_key.is_some()));
+    } else {
+        change.unset(SECRET_KEY);
     }
+    change.unset(SESSION_TOKEN_KEY);
     Ok(change)
 }
 

@@ -1,7 +1,8 @@
 //! The use cases of the operator's setup forms, which change the replicated cluster settings.
 //!
 //! Each step turns its input into a [`SettingsChange`]. An empty secret keeps the stored one, but only while its
-//! recipient stays the same, so that a form cannot redirect a stored secret to another server.
+//! recipient stays the same, so that a form cannot redirect a stored secret to another server. A change that keeps
+//! a secret does not write its recipient either, because a concurrent change may have replaced both.
 
 pub mod archive;
 pub mod checks;

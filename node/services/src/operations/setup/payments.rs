@@ -48,10 +48,12 @@ pub fn change(current: &Payments, input: &PaymentsInput) -> Result<SettingsChang
         return Err(Problem::invalid("/gateway", "must be one of the listed values"));
     };
     let mut change = SettingsChange::sensitive();
-    change.set_text("cluster.payments.gateway", gateway_name(gateway));
     let is_stripe = gateway == GatewayKind::Stripe;
     let is_same_url = current.url.as_ref().map_or("", PublicUrl::as_str) == input.url.trim_end_matches('/');
     let is_same_server = gateway == current.gateway && (is_same_url || !is_stripe);
+    if !is_same_server || !input.api_key.is_empty() {
+        change.set_text("cluster.payments.gateway", gateway_name(gateway));
+    }
     if !is_same_server {
         for setting in GATEWAY_SETTINGS {
             change.unset(&format!("cluster.payments.{setting}"));
@@ -60,10 +62,11 @@ pub fn change(current: &Payments, input: &PaymentsInput) -> Result<SettingsChang
     if !is_stripe {
         return Ok(change);
     }
-    if input.api_key.is_empty() && !is_same_server {
+    if !input.api_key.is_empty() {
+        change.set_text("cluster.payments.url", &input.url);
+    } else if !is_same_server {
         return Err(missing_secret("/api_key", current.gateway == GatewayKind::Stripe));
     }
-    change.set_text("cluster.payments.url", &input.url);
     change.set_text("cluster.payments.publishable_key", &input.publishable_key);
     // Stripe's test and live modes have separate webhook endpoints.
     let is_other_mode =

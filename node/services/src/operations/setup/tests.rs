@@ -37,6 +37,14 @@ fn applied(change: &SettingsChange) -> SharedSettings {
     stored().merged(&change.values().unwrap(), &change.unset)
 }
 
+/// Checks that a change which keeps a secret does not undo a concurrent change of the secret's recipient.
+#[track_caller]
+fn assert_keeps_newer_url(change: &SettingsChange, key: &str) {
+    let mut newer = stored();
+    newer.assign(key, "https://newer.example.com").unwrap();
+    assert_eq!(newer.merged(&change.values().unwrap(), &change.unset), newer);
+}
+
 #[track_caller]
 fn assert_needs_secret(result: Result<SettingsChange, Problem>, pointer: &str) {
     let problem = result.err().expect("the stored secret must not be kept");
@@ -69,6 +77,7 @@ fn stripe_secrets_are_kept_only_for_the_same_url_and_mode() {
     let current = resolve(&stored()).cluster.payments;
     let stripe = || PaymentsInput { gateway: "stripe".to_owned(), ..PaymentsInput::default() };
     assert_eq!(applied(&payments::change(&current, &stripe()).unwrap()), stored());
+    assert_keeps_newer_url(&payments::change(&current, &stripe()).unwrap(), "cluster.payments.url");
     let moved = PaymentsInput { url: "https://other.example.com".to_owned(), ..stripe() };
     assert_needs_secret(payments::change(&current, &moved), "/api_key");
     for (input, keeps_webhook_secret) in [
@@ -96,6 +105,7 @@ fn bucket_secrets_are_kept_only_for_the_same_bucket_and_account() {
     };
     let moved = || ArchiveInput { endpoint: "https://other.example.com".to_owned(), ..same() };
     assert_eq!(resolve(&applied(&archive::change(&current, &same()).unwrap())).cluster.archive, current);
+    assert_keeps_newer_url(&archive::change(&current, &same()).unwrap(), "cluster.archive.endpoint");
     for input in [
         moved(),
         ArchiveInput { location: "s3://other".to_owned(), ..same() },
