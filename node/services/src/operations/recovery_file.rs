@@ -46,12 +46,13 @@ struct LastDownload {
 
 impl LastDownload {
     fn new(node: &NodeContext, file: &RecoveryFile, at_ms: u64) -> Self {
-        let cluster_hash = *blake3::hash(file.canonical_cluster_part().as_bytes()).as_bytes();
+        let mut hasher = blake3::Hasher::new();
+        let cluster_hash = *hasher.update(file.canonical_cluster_part().as_bytes()).finalize().as_bytes();
         Self {
             at_ms,
             node: node.settings().node.name.as_str().to_owned(),
             cluster_hash,
-            node_hash: *blake3::keyed_hash(&cluster_hash, file.canonical_node_part().as_bytes()).as_bytes(),
+            node_hash: *hasher.update(file.canonical_node_part().as_bytes()).finalize().as_bytes(),
         }
     }
 
