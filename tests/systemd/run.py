@@ -6,7 +6,9 @@ Their logs are in tests/output/systemd.
 """
 
 import argparse
+import base64
 import contextlib
+import hmac
 import json
 import re
 import shlex
@@ -127,8 +129,8 @@ class Api:
     def __init__(self, guest: Guest, origin: str, token: str = "") -> None:
         self._guest, self._origin, self.token = guest, origin, token
 
-    def sign_in(self) -> "Api":
-        credentials = {"email": "events@example.com", "password": PASSWORD}
+    def sign_in(self, email: str = "events@example.com") -> "Api":
+        credentials = {"email": email, "password": PASSWORD}
         session = Api(self._guest, self._origin).call("/v1/sessions", credentials)
         return Api(self._guest, self._origin, session["access_token"])
 
@@ -141,6 +143,14 @@ class Api:
         if body is not None:
             command += ["--header", f"Idempotency-Key: {uuid.uuid4()}", "--json", json.dumps(body)]
         return json.loads(self._guest.run(shlex.join(command)))
+
+    def add_second_factor(self) -> None:
+        confirmation = {"current_password": PASSWORD}
+        secret = base64.b32decode(self.call("/v1/accounts/me/two-factor/key", confirmation)["secret"])
+        step = int(self._guest.run("date +%s")) // 30
+        mac = hmac.digest(secret, step.to_bytes(8, "big"), "sha1")
+        number = int.from_bytes(mac[mac[-1] & 15 :][:4], "big") & 0x7FFFFFFF
+        self.call("/v1/accounts/me/two-factor", confirmation | {"code": f"{number % 1_000_000:06}"})
 
     def create_performance(self, venue_name: str) -> tuple[str, str]:
         """Returns the ids of a new venue and of its performance."""
@@ -281,6 +291,7 @@ def follow_guide(machines: Machines) -> None:
     studio, studio_show = shop.create_performance("Studio")
     globe, globe_show = shop.create_performance("Globe Theatre")
     make_test_sale(server, guide, studio_show)
+    Api(server, SHOP).sign_in("ops@example.com").add_second_factor()
     saved_configuration = go_live(server, guide)
 
     office = machines.start("box-office", is_server=False)

@@ -123,7 +123,7 @@ async fn live_installation_reports_operators_without_a_second_factor() {
     let change = json!({"set": {"cluster.payments.gateway": "none"}});
     assert_eq!(cluster.send(1, "PUT", PATH, &change).await.status, 200);
     wait_for_response(&cluster, "/v1/cluster", |status| {
-        status["notices"].to_string().contains("second-factor-missing")
+        status["findings"].to_string().contains("second-factor-missing")
     })
     .await;
     cluster.stop_all().await;
