@@ -1,10 +1,9 @@
-//! Loads `dns.geoip_database` whenever the file changes, and reports what prevents routing by location.
+//! Loads `dns.geoip_database` whenever the file changes, and reports a file that is unusable.
 
 use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use marquee_cluster::geo::GeoRouter;
 use marquee_http::App;
 use marquee_services::NodeServices;
 use marquee_services::operations::{Condition, ConditionKind};
@@ -34,7 +33,6 @@ impl FileVersion {
 pub(crate) async fn run_geoip_worker(app: App, locator: ClientLocator) {
     let mut checked_version = None;
     let mut last_failure = None;
-    let mut last_unlocated = Vec::new();
     let mut checks = tokio::time::interval(CHECK_INTERVAL);
     loop {
         checks.tick().await;
@@ -56,12 +54,6 @@ pub(crate) async fn run_geoip_worker(app: App, locator: ClientLocator) {
             report(&app, ConditionKind::GeoipUnusable, failure.as_slice());
             last_failure = failure;
         }
-        let unlocated = nodes_without_coordinates(&app.geo);
-        for node in unlocated.iter().filter(|node| !last_unlocated.contains(*node)) {
-            tracing::warn!(%node, "a node has no coordinates, so DNS ranks it last; set its node.location");
-        }
-        report(&app, ConditionKind::LocationMissing, &unlocated);
-        last_unlocated = unlocated;
     }
 }
 
@@ -69,14 +61,6 @@ async fn open_database(app: &App, path: PathBuf) -> Result<GeoIpDatabase, GeoIpE
     let stopping = app.stopping.clone();
     let opened = tokio::task::spawn_blocking(move || GeoIpDatabase::open(&path, &stopping)).await;
     opened.map_err(|panic| MaxMindDbError::invalid_database(panic.to_string()))?
-}
-
-fn nodes_without_coordinates(geo: &GeoRouter) -> Vec<String> {
-    geo.all_nodes()
-        .iter()
-        .filter(|node| node.location.is_none() && geo.geography().region_point(&node.region).is_none())
-        .map(|node| node.name.clone())
-        .collect()
 }
 
 fn report(app: &App, kind: ConditionKind, subjects: &[String]) {

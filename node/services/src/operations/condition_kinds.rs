@@ -76,7 +76,7 @@ pub enum ConditionKind {
     CardTesting,
     /// The node cannot use `dns.geoip_database`. The subject is the reason.
     GeoipUnusable,
-    /// The node routes clients by location, but the node named in the subject has no coordinates.
+    /// The full node named in the subject has no coordinates, so routing ranks it last.
     LocationMissing,
     /// Several recipients in a row were rejected, and none was accepted. The subject is the last reply.
     EmailRejected,

@@ -3,6 +3,7 @@
 //! [conditions](Condition) for the cluster status.
 
 mod coverage;
+mod locations;
 mod orders;
 mod repair;
 
@@ -148,6 +149,7 @@ impl HealthMonitor {
         let indexing = indexing.map(|(group, _survey)| Condition::new(kind, app.now_ms()).with_group(*group));
         app.health().report(kind, indexing.collect());
         coverage::report_gaps(app, &led);
+        locations::report_missing(app, &led);
         app.health.publish(app, conditions, last_backup_ms(&app.settings.storage.data_dir));
         self.log_missing_backup(app);
         result
