@@ -207,7 +207,7 @@ def use_certificate_files(guest: Guest, commands: str) -> str:
 
 
 def set_up(server: Guest, guide: Manual) -> None:
-    enter(server, use_certificate_files(server, guide.take("marquee init")), f"{PASSWORD}\n" * 2)
+    enter(server, use_certificate_files(server, guide.take("marquee init")), f"New York\n{PASSWORD}\n{PASSWORD}\n")
     enter(server, guide.take("smtp.key"))
     configure(server, guide.take("[cluster.mail]"))
     publish_mail_records(server, enter(server, guide.take("mail key")))
@@ -243,7 +243,7 @@ def go_live(server: Guest, guide: Manual) -> bytes:
     server.run("runuser -u marquee -- test -r /var/backups/marquee/backup.key")
     server.run("systemctl stop marquee sandbox-gateway")
     configure(server, guide.take('gateway = "none"'))
-    enter(server, re.sub(r"--delete-orders \d+", "--delete-orders 1", guide.take("go-live")))
+    enter(server, re.sub(r"--delete-orders \d+", "--delete-orders 1", guide.take("go-live")), "no\n")
     server.run("systemctl start marquee")
     wait_until_ready(server)
     enter(server, guide.take("tar --create"))
@@ -285,7 +285,7 @@ def follow_guide(machines: Machines) -> None:
 
     office = machines.start("box-office", is_server=False)
     token = find(r"mqt1\S+", enter(server, guide.take("cluster token")))
-    enter(office, use_certificate_files(office, guide.take("marquee join").replace("TOKEN", token)))
+    enter(office, use_certificate_files(office, guide.take("marquee join").replace("TOKEN", token)), "New York\n")
     enter(server, guide.take("cluster assign"))
     shop.sign_in().open_box_office(globe)
 

@@ -174,13 +174,18 @@ impl StoppedNode {
 
     /// Returns the stored mode. After a crash, it can be behind the log until [`plan`](Self::plan) has run.
     pub fn mode(&self) -> Result<PaymentMode, GoLiveError> {
-        Ok(PaymentMode::from_record(&self.mode_record()?))
+        Ok(PaymentMode::from_record(&self.named_record(PAYMENT_MODE_RECORD)?))
+    }
+
+    /// Returns the directory's record of the cluster settings, which can be behind the log like the [mode](Self::mode).
+    pub fn settings_record(&self) -> Result<NamedRecord, GoLiveError> {
+        self.named_record(directory::SETTINGS_RECORD)
     }
 
     /// Stores the mode in the directory, replacing the current one.
     pub async fn set_mode(&self, mode: PaymentMode) -> Result<(), GoLiveError> {
         let directory = self.open_group(DIRECTORY_GROUP).await?;
-        let version = self.mode_record()?.version;
+        let version = self.named_record(PAYMENT_MODE_RECORD)?.version;
         Ok(mode.store(&directory, version).await?)
     }
 
@@ -336,10 +341,9 @@ impl StoppedNode {
         Ok(views.current())
     }
 
-    fn mode_record(&self) -> Result<NamedRecord, GoLiveError> {
+    fn named_record(&self, name: &str) -> Result<NamedRecord, GoLiveError> {
         let state = self.store.snapshot()?;
-        Ok(directory::Snapshot::new(&state, &DIRECTORY_GROUP.table_prefix())
-            .named_record(PAYMENT_MODE_RECORD)?)
+        Ok(directory::Snapshot::new(&state, &DIRECTORY_GROUP.table_prefix()).named_record(name)?)
     }
 }
 

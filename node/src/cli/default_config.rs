@@ -8,7 +8,7 @@ use clap::CommandFactory as _;
 
 use super::{Arguments, output};
 
-const DEFAULT_FILE: &str = "/etc/marquee/node.toml";
+pub(super) const DEFAULT_FILE: &str = "/etc/marquee/node.toml";
 /// Names another default file. An empty value turns the default off.
 const VARIABLE: &str = "MARQUEE_DEFAULT_CONFIG";
 /// These commands must never touch a real node by accident.

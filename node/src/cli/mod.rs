@@ -93,10 +93,13 @@ enum Command {
     Demo(DemoArguments),
     /// Set up the first node: its configuration file, encrypted data directory, keys and first operator.
     ///
+    /// On a terminal, it asks for the public URL, the certificate, the city and the operator, unless options give
+    /// them. Without a terminal, it needs --public-url, --operator and the password.
+    ///
     /// The node becomes the first member of a new cluster, which others can join. The command never overwrites
     /// a configuration or a node's data, and removes its files if it fails.
     #[command(
-        after_help = "Example:\n  marquee init --name london-1 --region eu-west --public-url https://tickets.example.com --operator ops@example.com"
+        after_help = "Examples:\n  marquee init\n  marquee init --name london-1 --city London --public-url https://tickets.example.com --acme --operator ops@example.com"
     )]
     Init(Box<setup::InitArgs>),
     /// Set up a further node and join it to a cluster.
@@ -104,19 +107,24 @@ enum Command {
     /// Creates the configuration file and the encrypted data directory. The cluster settings, their secrets
     /// and the legal pages come from the member. For a node that already has a configuration file, use
     /// `marquee cluster join`.
+    ///
+    /// On a terminal, it asks for the public URL, the certificate and the city, unless options give them. Without a
+    /// terminal, it needs --public-url.
     #[command(
-        after_help = "Example:\n  marquee join london-1.example.com:7400 --token mqt1… --name paris-1 --region eu-west --public-url https://tickets.example.com"
+        after_help = "Example:\n  marquee join london-1.example.com:7400 --token mqt1… --name paris-1 --city Paris --region eu-west --public-url https://tickets.example.com"
     )]
     Join(Box<setup::JoinArgs>),
     /// Delete the sandbox sales of a stopped node, so that it can use live payment keys.
     ///
-    /// Without --delete-orders or --keep-sales, prints a preview. Venues, halls, events, price lists and accounts
-    /// stay. The command rejects an installation that may have used a live key, and a cluster of several nodes. If it
-    /// is interrupted, run it again.
+    /// Without --delete-orders or --keep-sales, prints a preview. On a terminal, it then asks for the live payment
+    /// keys and for confirmation, and makes a backup before it deletes anything.
+    ///
+    /// Venues, halls, events, price lists and accounts stay. The command rejects an installation that may have used a
+    /// live key, and a cluster of several nodes. If it is interrupted, run it again.
     ///
     /// It requires a working archive for continuous backup, and tests that by writing and deleting one object.
     #[command(
-        after_help = "Examples:\n  marquee go-live --config node.toml\n  marquee go-live --config node.toml --delete-orders 12"
+        after_help = "Examples:\n  marquee go-live\n  marquee go-live --config node.toml --delete-orders 12"
     )]
     GoLive(go_live::GoLiveArgs),
     /// Run a node.
@@ -580,7 +588,8 @@ fn format_error_chain(error: &dyn std::error::Error) -> String {
 #[must_use]
 pub fn run(arguments: impl IntoIterator<Item = OsString>) -> ExitCode {
     let arguments = default_config::add(arguments.into_iter().collect());
-    let matches = Arguments::command().try_get_matches_from(arguments);
+    let command = Arguments::command().mut_subcommand("cluster", cluster::help::group_commands);
+    let matches = command.try_get_matches_from(arguments);
     let parsed = matches.and_then(|matches| Ok((Arguments::from_arg_matches(&matches)?, matches)));
     let (arguments, matches) = match parsed {
         Ok(parsed) => parsed,

@@ -126,6 +126,15 @@ fn the_configuration_reference_matches_the_sample() {
             page += &format!("| `{table}.{key}` | {description}<br>{kind}: `{value}` |\n");
         }
     }
+    let reference = read("docs/configuration.md");
+    let (introduction, _generated) = reference.split_once(GENERATED_MARKER).unwrap();
+    let common: Vec<&str> =
+        introduction.lines().filter_map(|row| row.strip_prefix("| [`")?.split('`').next()).collect();
+    assert_eq!(common.len(), 20, "{common:?}");
+    for key in common {
+        let exists = page.contains(&format!("| `{key}` |")) || page.contains(&format!("## `[{key}]`"));
+        assert!(exists, "docs/configuration.md opens with the unknown setting {key}");
+    }
     check_generated("docs/configuration.md", &page);
 }
 
@@ -165,8 +174,9 @@ fn command_reference(command: &[&str], common: &[String], connection: &[String])
     if has_connection {
         page += "\nAlso takes the [connection options](#connection-options).\n";
     }
-    let list =
-        help.before.lines().skip_while(|line| *line != "Commands:").take_while(|line| !line.is_empty());
+    // The groups of `marquee cluster` begin with Inspect.
+    let list = help.before.lines().skip_while(|line| !["Commands:", "Inspect:"].contains(line));
+    let list = list.take_while(|line| *line != "Arguments:");
     // Wrapped descriptions are indented further, which leaves an empty name.
     let names = list.filter_map(|line| line.strip_prefix("  ")?.split(' ').next());
     for name in names.filter(|name| !["", "help"].contains(name)) {

@@ -2,6 +2,7 @@
 
 mod go_live;
 mod printed_commands;
+mod terminal;
 
 use std::fs;
 use std::os::unix::fs::{MetadataExt, PermissionsExt, chown, symlink};
@@ -127,7 +128,10 @@ async fn second_node_joins_an_initialized_node_with_one_command() {
     // A rejected node leaves no files and does not spend the token.
     expect_failure(&second.set_up(&[&join[..], &["--region", "west"][..]].concat()).await, "node.region");
     assert!(!second.root.exists());
-    expect_success(&second.set_up(&[&join[..], &["--region", "south"][..]].concat()).await);
+    expect_success(
+        &second.set_up(&[&join[..], &["--region", "south", "--city", "Madrid"][..]].concat()).await,
+    );
+    assert!(fs::read_to_string(second.config()).unwrap().contains("location = { lat = 40."));
     assert!(!fs::read_to_string(second.config()).unwrap().contains("[cluster."));
     assert!(!second.root.join("etc/node.files").exists());
     assert!(fs::read(second.root.join("data/cluster/settings.bin")).unwrap().starts_with(b"MARQUEE-SECRET"));

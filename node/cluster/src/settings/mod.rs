@@ -9,6 +9,7 @@
 
 mod following;
 mod local_copy;
+mod offline_change;
 mod record;
 mod reports;
 pub mod standalone_brand;
@@ -27,6 +28,7 @@ use parking_lot::Mutex;
 
 pub use self::local_copy::SettingsFile;
 use self::local_copy::{FileSettings, LocalCopy, resolve_for_node};
+pub use self::offline_change::OfflineChange;
 use self::record::RECORD_NAME;
 pub use self::record::SettingsQuery;
 pub(crate) use self::record::{Revision, Stamp};

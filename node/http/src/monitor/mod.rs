@@ -26,8 +26,7 @@ pub(crate) use self::exposition::Exposition;
 pub use self::last_backup::{forget_backups, last_backup_time, record_backup};
 use self::metrics::render_metrics;
 pub(crate) use self::process::write_process_metrics;
-use self::readiness::not_ready_reason;
-pub use self::readiness::report_readiness;
+pub use self::readiness::{not_ready_reason, report_readiness};
 pub use self::recorder::MetricsRecorder;
 use crate::App;
 

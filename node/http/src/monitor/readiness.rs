@@ -68,7 +68,9 @@ pub async fn report_readiness(app: &App) {
     }
 }
 
-pub(super) fn not_ready_reason(app: &App) -> Option<String> {
+/// Returns the reason why `/readyz` fails, or `None` if the node is ready.
+#[must_use]
+pub fn not_ready_reason(app: &App) -> Option<String> {
     unavailable_reason(app).or_else(|| certificate_reason(app, &app.name_coverage()))
 }
 

@@ -42,7 +42,8 @@ fn format_token(made: &JoinTokenBody) -> String {
         None => format!("The token would let one node join until {expires_at}. No token was created.\n"),
         Some(token) => format!(
             "{token}\n\nThis token lets one node join until {expires_at}. On the new node, run:\n  \
-             marquee join {address} --token {token} --name NAME --region REGION --public-url URL\n\
+             marquee join {address} --token {token}\n\
+             It asks for the node's URL and city. If the cluster has regions, add --region REGION.\n\
              If it already has a configuration file, run this instead:\n  \
              marquee cluster join {address} --token {token} --config /etc/marquee/node.toml\n\
              For a container, set MARQUEE_JOIN_TOKEN to the token instead.\n"

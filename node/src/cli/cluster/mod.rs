@@ -12,6 +12,7 @@ pub(super) mod client;
 mod drain;
 mod drill;
 mod edge_credentials;
+pub(super) mod help;
 mod limits;
 mod missing_orders;
 mod online_recovery;

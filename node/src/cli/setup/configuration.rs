@@ -7,6 +7,8 @@ use clap::Args;
 use marquee_config::{NotAPeerName, NotAPublicUrl, PeerName, PublicUrl};
 
 use super::files::NodePaths;
+use super::location::NodeLocation;
+use crate::cli::default_config::DEFAULT_FILE;
 use crate::cli::{CliError, parse_listen_address};
 
 /// Ends the file that `init` writes.
@@ -64,7 +66,7 @@ pub(super) enum Topology {
 #[derive(Debug, Args)]
 pub(super) struct NodeArgs {
     /// The configuration file to create.
-    #[arg(long, value_name = "FILE", default_value = "/etc/marquee/node.toml")]
+    #[arg(long, value_name = "FILE", default_value = DEFAULT_FILE)]
     config: PathBuf,
     /// The data directory. When run as root, the command gives the new files to this directory's owner.
     #[arg(long, value_name = "DIR", default_value = "/var/lib/marquee")]
@@ -73,9 +75,13 @@ pub(super) struct NodeArgs {
     /// configuration file.
     #[arg(long, value_name = "FILE")]
     key_file: Option<PathBuf>,
-    /// Name of this node, unique in the cluster.
+    /// Name of this node, unique in the cluster. Default: the machine's host name.
     #[arg(long)]
-    name: String,
+    pub(super) name: Option<String>,
+    /// The city of this machine, such as London or "Portland, ME", or its coordinates as LAT,LON. Customers are routed
+    /// to the nearest node.
+    #[arg(long, allow_hyphen_values = true)]
+    pub(super) city: Option<NodeLocation>,
     /// The region that this node serves.
     #[arg(long, default_value = "local")]
     region: String,
@@ -84,7 +90,7 @@ pub(super) struct NodeArgs {
     zone: Option<String>,
     /// The URL at which customers reach this node.
     #[arg(long, value_name = "URL", value_parser = parse_public_url)]
-    pub(super) public_url: PublicUrl,
+    pub(super) public_url: Option<PublicUrl>,
     /// Listen address for pages and the API. Default: with a certificate, the public URL's port on all IPv4
     /// interfaces; otherwise 127.0.0.1:8080, or the port of a public URL on localhost.
     #[arg(long, value_name = "ADDRESS", value_parser = parse_listen_address)]
@@ -110,6 +116,15 @@ pub(super) struct NodeArgs {
     advertise: Option<String>,
 }
 
+/// The options of a node, completed with defaults and answers.
+pub(super) struct NewNode<'a> {
+    pub(super) args: &'a NodeArgs,
+    pub(super) name: String,
+    pub(super) public_url: PublicUrl,
+    pub(super) acme: bool,
+    pub(super) location: Option<NodeLocation>,
+}
+
 impl NodeArgs {
     /// Returns absolute paths, because a service starts in another working directory.
     pub(super) fn paths(&self) -> Result<NodePaths, CliError> {
@@ -123,15 +138,23 @@ impl NodeArgs {
         })
     }
 
+    /// Returns whether the options already decide how customers reach the node.
+    pub(super) const fn has_listener_options(&self) -> bool {
+        self.acme || self.tls_cert.is_some() || self.listen.is_some()
+    }
+}
+
+impl NewNode<'_> {
     /// Returns the node's own sections of the configuration file.
     pub(super) fn render(&self, paths: &NodePaths, topology: Topology) -> Result<String, CliError> {
         let mut lines = vec![
             "# Configuration of a Marquee node. Restart the node after a change.".to_owned(),
             "\n[node]".to_owned(),
             format!("name = {}", quote(&self.name)),
-            format!("region = {}", quote(&self.region)),
+            format!("region = {}", quote(&self.args.region)),
         ];
-        lines.extend(self.zone.iter().map(|zone| format!("zone = {}", quote(zone))));
+        lines.extend(self.args.zone.iter().map(|zone| format!("zone = {}", quote(zone))));
+        lines.extend(self.location.iter().map(NodeLocation::to_setting));
         if topology == Topology::BoxOffice {
             lines.push("# This node keeps selling offline and has no automatic failover.".to_owned());
             lines.push("group = \"solo\"".to_owned());
@@ -139,7 +162,7 @@ impl NodeArgs {
 
         lines.push(format!("\n[http]\nlisten = \"{}\"", self.http_address()));
         lines.push(format!("public_url = \"{}\"", self.public_url));
-        if let Some((cert, key)) = self.tls_cert.as_ref().zip(self.tls_key.as_ref()) {
+        if let Some((cert, key)) = self.args.tls_cert.as_ref().zip(self.args.tls_key.as_ref()) {
             let cert = quote_path(&absolute(cert)?);
             let key = quote_path(&absolute(key)?);
             lines.push(format!("tls = {{ cert = {cert}, key = {key} }}"));
@@ -151,12 +174,12 @@ impl NodeArgs {
             lines.push(format!("trusted_proxies = [\"{}\"]", self.http_address().ip()));
         }
         lines.push("# Metrics and health checks, without authentication. Keep this port private.".to_owned());
-        lines.push(format!("monitor = \"{}\"", self.monitor));
+        lines.push(format!("monitor = \"{}\"", self.args.monitor));
 
         if topology != Topology::Standalone {
             lines.push("\n# Traffic between nodes: QUIC over UDP, with mutual TLS.".to_owned());
-            lines.push(format!("[network]\nlisten = \"{}\"", self.cluster_listen));
-            lines.extend(self.advertise.iter().map(|address| format!("advertise = \"{address}\"")));
+            lines.push(format!("[network]\nlisten = \"{}\"", self.args.cluster_listen));
+            lines.extend(self.args.advertise.iter().map(|address| format!("advertise = \"{address}\"")));
         }
 
         lines.push(format!("\n[storage]\ndata_dir = {}", quote_path(&paths.data_dir)));
@@ -167,19 +190,18 @@ impl NodeArgs {
 
     /// Returns the steps that follow both commands, as indented lines.
     pub(super) fn next_steps(&self, paths: &NodePaths) -> String {
-        let mut steps = format!(
-            "  Keep a copy of {} on another machine. The data cannot be read without it.\n",
-            paths.key_file.display()
-        );
+        let mut steps = String::new();
         if self.needs_proxy() {
             let url = &self.public_url;
             let address = self.http_address();
             steps.push_str(&format!("  Forward {url} to {address} with a reverse proxy, or set http.tls.\n"));
         }
-        steps.push_str(&format!(
-            "  Start the node with its service, or with: marquee serve --config {}\n",
-            paths.config.display()
-        ));
+        let command = if paths.config == Path::new(DEFAULT_FILE) {
+            "systemctl enable --now marquee".to_owned()
+        } else {
+            format!("marquee serve --config {}", paths.config.display())
+        };
+        steps.push_str(&format!("  Start the node: {command}\n"));
         steps
     }
 
@@ -192,11 +214,11 @@ impl NodeArgs {
         } else {
             (Ipv4Addr::LOCALHOST, 8080)
         };
-        self.listen.unwrap_or(default.into())
+        self.args.listen.unwrap_or(default.into())
     }
 
     const fn terminates_tls(&self) -> bool {
-        self.tls_cert.is_some() || self.acme
+        self.args.tls_cert.is_some() || self.acme
     }
 
     fn is_local_trial(&self) -> bool {
@@ -217,7 +239,7 @@ fn parse_advertised(text: &str) -> Result<String, NotAPeerName> {
     }
 }
 
-fn parse_public_url(text: &str) -> Result<PublicUrl, NotAPublicUrl> {
+pub(super) fn parse_public_url(text: &str) -> Result<PublicUrl, NotAPublicUrl> {
     PublicUrl::try_from(text.to_owned())
 }
 
@@ -241,6 +263,7 @@ mod tests {
     use marquee_config::{Encryption, GatewayKind, Settings};
 
     use super::*;
+    use crate::cli::setup::questions::complete_node;
 
     #[derive(Parser)]
     struct TestCli {
@@ -249,8 +272,23 @@ mod tests {
     }
 
     fn render(options: &str) -> String {
-        let node = TestCli::parse_from(format!("init --name a {options}").split(' ')).node;
-        node.render(&node.paths().unwrap(), Topology::Member).unwrap()
+        let args = TestCli::parse_from(format!("init --name a {options}").split(' ')).node;
+        let node = complete_node(&args, true).unwrap();
+        node.render(&args.paths().unwrap(), Topology::Member).unwrap()
+    }
+
+    #[test]
+    fn a_city_or_coordinates_give_the_node_its_location() {
+        for (city, expected) in
+            [("Paris", (49.0, 2.0)), ("Portland,ME", (44.0, -70.0)), ("-33.9,151.2", (-34.0, 151.0))]
+        {
+            let text = render(&format!("--public-url https://example.com --city {city}"));
+            let location = Settings::parse(&text, "x").unwrap().node.location.unwrap();
+            assert_eq!((location.lat_deg().round(), location.lon_deg().round()), expected, "{city}");
+        }
+        for city in ["Xqzzyville", "91,0", "nan,0"] {
+            assert!(TestCli::try_parse_from(["init", "--city", city]).is_err(), "{city}");
+        }
     }
 
     #[test]

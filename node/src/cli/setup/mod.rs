@@ -5,6 +5,8 @@
 
 mod configuration;
 pub(super) mod files;
+mod location;
+mod questions;
 
 use std::path::Path;
 use std::process::ExitCode;
@@ -17,12 +19,12 @@ use marquee_cluster::settings::SettingsFile;
 use marquee_config::{ClusterSettingsExport, Settings};
 use marquee_replication::trust::JoinToken;
 use marquee_services::accounts::NewAccount;
-use marquee_state::accounts::{EmailAddress, Password, PersonName, Role, Roles};
+use marquee_state::accounts::{EmailAddress, PersonName, Role, Roles};
 use marquee_state::secret_files::SecretFiles;
 use serde_json::json;
 
-use self::configuration::{NodeArgs, Topology};
-use self::files::NewFiles;
+use self::configuration::{NewNode, NodeArgs, Topology};
+use self::files::{NewFiles, NodePaths};
 use super::cluster::bootstrap::{resolve_address, try_members};
 use super::{CliError, account, build_runtime, load_settings, output};
 
@@ -30,7 +32,7 @@ use super::{CliError, account, build_runtime, load_settings, output};
 pub(super) struct InitArgs {
     /// E-mail address of the first operator.
     #[arg(long, value_name = "EMAIL")]
-    operator: EmailAddress,
+    operator: Option<EmailAddress>,
     /// The operator's name.
     #[arg(long, value_name = "NAME", default_value = "Operator")]
     operator_name: String,
@@ -74,19 +76,19 @@ pub(super) struct JoinArgs {
 pub(super) fn init(args: &InitArgs) -> Result<ExitCode, CliError> {
     let paths = args.node.paths()?;
     let topology = if args.standalone { Topology::Standalone } else { Topology::Member };
-    let text = args.node.render(&paths, topology)?;
-    let settings = parse_generated(&text)?;
     let name: PersonName =
         args.operator_name.parse().map_err(|error| CliError::usage(format!("--operator-name: {error}")))?;
     paths.require_unused()?;
-    let password = Password::new(&read_new_password(args)?);
-    password
-        .validate_for_email(&args.operator)
-        .map_err(|error| CliError::usage(format!("the operator's password is not accepted: {error}")))?;
+    let is_scripted = args.json || args.password.is_some() || args.password_stdin;
+    let new_node = questions::complete_node(&args.node, is_scripted)?;
+    let text = new_node.render(&paths, topology)?;
+    let settings = parse_generated(&text)?;
+    let email = questions::operator_email(args)?;
+    let password = questions::operator_password(args, &email)?;
 
     let mut files = NewFiles::prepare(&paths)?;
     // Create the account before the cluster, so that this command opens no port.
-    let operator = NewAccount { email: args.operator.clone(), password, name, zip: None };
+    let operator = NewAccount { email: email.clone(), password, name, zip: None };
     let standalone = Settings { network: None, ..settings.clone() };
     let roles = Roles::default().with(Role::Operator);
     account::create_on_stopped_node(standalone, operator, roles, Some(PaymentMode::Sandbox))?;
@@ -100,24 +102,40 @@ pub(super) fn init(args: &InitArgs) -> Result<ExitCode, CliError> {
 
     if args.json {
         let cluster = (!args.standalone).then_some(&args.cluster_name);
-        output::json(&json!({"paths": paths, "cluster": cluster, "operator": args.operator.as_str()}));
+        output::json(&json!({"paths": paths, "cluster": cluster, "operator": email.as_str()}));
         return Ok(ExitCode::SUCCESS);
     }
-    let config = paths.config.display();
     output::text(&format!(
-        "Created {config}, the encrypted data directory {} and the operator {}.\n\nNext steps:\n  \
-         Add your payment gateway, mail server and seller details to {config}.\n  \
-         Until you add a gateway, test purchases need the sandbox. Keep it running with: marquee gateway --node {}\n  \
-         To sell without online card payments, set gateway = \"none\" in [cluster.payments]. Every sale is then real.\n{}",
+        "Created {}, the encrypted data directory {} of the node {}, and the operator {}.\n\nNext steps:\n{}",
+        paths.config.display(),
         paths.data_dir.display(),
-        args.operator.as_str(),
-        args.node.public_url,
-        args.node.next_steps(&paths),
+        new_node.name,
+        email.as_str(),
+        steps_after_init(&new_node, &paths, topology),
     ));
-    if !args.standalone {
-        output::line(&format!("  To add a node, run: marquee cluster token --config {config}"));
-    }
     Ok(ExitCode::SUCCESS)
+}
+
+fn steps_after_init(node: &NewNode<'_>, paths: &NodePaths, topology: Topology) -> String {
+    let url = &node.public_url;
+    let start = node.next_steps(paths);
+    let sandbox = format!(
+        "  To try test cards without a Stripe account, keep this running: marquee gateway --node {url}\n"
+    );
+    if topology == Topology::Standalone {
+        // Only a cluster stores the settings that the setup page changes.
+        return format!(
+            "  Add your payment gateway, mail server and seller details to {}.\n{}{start}{sandbox}",
+            paths.config.display(),
+            key_copy_step(paths),
+        );
+    }
+    format!("{start}  Sign in, and follow the steps at {url}/cluster/setup\n{sandbox}")
+}
+
+fn key_copy_step(paths: &NodePaths) -> String {
+    let key_file = paths.key_file.display();
+    format!("  Keep a copy of {key_file} on another machine. The data cannot be read without it.\n")
 }
 
 pub(super) fn join(args: &JoinArgs) -> Result<ExitCode, CliError> {
@@ -133,9 +151,10 @@ pub(super) fn join(args: &JoinArgs) -> Result<ExitCode, CliError> {
         );
     }
     let topology = if args.solo { Topology::BoxOffice } else { Topology::Member };
-    let settings = parse_generated(&args.node.render(&paths, topology)?)?;
     paths.require_unused()?;
     let members = resolve_address(&args.address)?;
+    let new_node = questions::complete_node(&args.node, args.json)?;
+    let settings = parse_generated(&new_node.render(&paths, topology)?)?;
 
     let mut files = NewFiles::prepare(&paths)?;
     // This also shows that the configuration's directory is writable, before the token is spent.
@@ -154,7 +173,7 @@ pub(super) fn join(args: &JoinArgs) -> Result<ExitCode, CliError> {
 
     let node = membership.node();
     let topology = if membership.is_confined() { Topology::BoxOffice } else { topology };
-    let text = args.node.render(&paths, topology)?;
+    let text = new_node.render(&paths, topology)?;
     let is_replicated = SettingsFile::exists(&paths.data_dir);
     let heading = if is_replicated { configuration::REPLICATED_NOTE } else { configuration::CLUSTER_HEADING };
     let text = format!("{text}{heading}{}", export.toml);
@@ -180,13 +199,14 @@ pub(super) fn join(args: &JoinArgs) -> Result<ExitCode, CliError> {
         );
     } else {
         output::text(&format!(
-            "Joined as {node} of the cluster {cluster:?}{}, and created {}.\n\nNext steps:\n{}",
+            "Joined as {node} of the cluster {cluster:?}{}, and created {}.\n\nNext steps:\n{}{}",
             if confined { ", as a confined box office" } else { "" },
             paths.config.display(),
-            args.node.next_steps(&paths),
+            key_copy_step(&paths),
+            new_node.next_steps(&paths),
         ));
-        if confined && args.node.acme {
-            let url = &args.node.public_url;
+        if confined && new_node.acme {
+            let url = &new_node.public_url;
             output::line(&format!(
                 "  For its certificate, point the public DNS record of {} at a full node, and run there: \
                  marquee cluster assign --to {node} --staff-url {url}",
@@ -195,7 +215,7 @@ pub(super) fn join(args: &JoinArgs) -> Result<ExitCode, CliError> {
         } else if confined {
             output::line(&format!(
                 "  On a full node, assign its venue: marquee cluster assign VENUE --to {node} --staff-url {}",
-                args.node.public_url
+                new_node.public_url
             ));
         }
     }
@@ -204,18 +224,6 @@ pub(super) fn join(args: &JoinArgs) -> Result<ExitCode, CliError> {
 
 fn parse_generated(text: &str) -> Result<Settings, CliError> {
     Settings::parse(text, "").map_err(|error| CliError::usage(format!("{}: {}", error.key, error.detail)))
-}
-
-fn read_new_password(args: &InitArgs) -> Result<String, CliError> {
-    match &args.password {
-        Some(password) if !args.password_stdin => return Ok(password.clone()),
-        Some(_) | None => {}
-    }
-    let password = account::read_password(args.password_stdin)?;
-    if !args.password_stdin && rpassword::prompt_password("Repeat the password: ")? != password {
-        return Err(CliError::usage("the passwords differ; nothing was created".to_owned()));
-    }
-    Ok(password)
 }
 
 fn report_omissions(export: &ClusterSettingsExport, directory: &Path) {

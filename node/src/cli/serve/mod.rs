@@ -1,5 +1,7 @@
 //! `marquee serve`.
 
+mod systemd;
+
 use std::convert::Infallible;
 use std::path::Path;
 use std::process::ExitCode;
@@ -119,7 +121,9 @@ async fn serve(
     }
     let context = Arc::downgrade(node.app().replica.context());
     let stopping = node.app().stopping.clone();
+    let notification = systemd::notify_when_ready(node.app().clone());
     let report = Box::pin(async {
+        stopping.run_until_cancelled(notification).await;
         if let Some(config) = config {
             stopping.run_until_cancelled(rollback_report::log_after_start(config, context)).await;
         }

@@ -1,11 +1,14 @@
 //! `marquee go-live`.
 
-use std::path::PathBuf;
+mod payments;
+
+use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
 use clap::Args;
 use marquee_cluster::payments::payment_mode::PaymentMode;
-use marquee_config::Settings;
+use marquee_cluster::settings::{OfflineChange, SettingsFile};
+use marquee_config::{Payments, Settings};
 use marquee_http::monitor::forget_backups;
 use marquee_ledger::BookingNumber;
 use marquee_replication::{Store, StoreOptions};
@@ -17,14 +20,17 @@ use marquee_server::node::{
 };
 use marquee_state::secret_files::SecretFiles;
 
-use super::{CliError, build_runtime, format_error_chain, load_settings, output};
+use self::payments::LivePayments;
+use super::{CliError, backup, build_runtime, format_error_chain, load_settings, output, prompt};
 
+const PACKAGE_DATA_DIR: &str = "/var/lib/marquee";
+const PACKAGE_BACKUP_DIR: &str = "/var/backups/marquee";
 const TOUCHED_WARNING: &str = "These imported orders were scanned or changed in Marquee, and old barcodes that stopped \
     working stay invalid. Their scans, transfers, cancellations and refunds stay. Exchanges are deleted with their \
     new tickets: the price of such an order's invalid tickets becomes an open balance, less any refund that was \
     paid. Check that these buyers have their tickets or their money:";
 
-#[derive(Debug, Args)]
+#[derive(Debug, Clone, Args)]
 pub(super) struct GoLiveArgs {
     /// The node's configuration file.
     #[arg(long, value_name = "FILE")]
@@ -49,10 +55,86 @@ pub(super) fn run(args: &GoLiveArgs) -> Result<ExitCode, CliError> {
     if !data_dir.join("state.redb").exists() {
         return Err(CliError::usage(format!("{} has no node's data", data_dir.display())));
     }
-    let mode = with_stopped_node(&settings, async |node| preview_and_confirm(node, &settings, args).await)?;
+    if prompt::is_interactive() { run_interactively(&settings, args) } else { go_live(&settings, args, None) }
+}
+
+/// Asks for the live payment settings, and for the confirmation unless an option gives it.
+fn run_interactively(settings: &Settings, args: &GoLiveArgs) -> Result<ExitCode, CliError> {
+    let is_confirmed = args.keep_sales || args.delete_orders.is_some();
+    let previewed = with_stopped_node(settings, async |node| {
+        let (mode, plan) = plan_removal(node).await?;
+        if is_confirmed
+            || mode == PaymentMode::GoingLive
+            || plan.has_lost_history
+            || find_archive_obstacle(settings, args).await.is_some()
+        {
+            return Ok(None);
+        }
+        output::text(&preview(&plan));
+        Ok(Some(plan.data.sales.orders()))
+    })?;
+    if !is_confirmed && previewed.is_none() {
+        // This prints the obstacle, and changes nothing.
+        return go_live(settings, args, None);
+    }
+    let payments = &settings.cluster.payments;
+    let mut live_payments = None;
+    if has_test_keys(payments) {
+        if !SettingsFile::exists(&settings.storage.data_dir) {
+            return Err(live_keys_missing(&args.config));
+        }
+        let answers = LivePayments::ask(payments)?;
+        check_providers(&answers.plan(settings, &args.config)?.settings)?;
+        live_payments = Some(answers);
+    }
+    if let Some(orders) = previewed {
+        // A node with live settings does not open sandbox data.
+        let folder = payments.is_test_mode().then(|| backup_folder(&settings.storage.data_dir));
+        let backup_note = match &folder {
+            Some(folder) => format!("after a backup to {}", folder.display()),
+            None => "without making a backup".to_owned(),
+        };
+        if !prompt::ask(&format!("Delete the sandbox data (orders: {orders}) {backup_note}, and go live?"))? {
+            output::line("Nothing was changed.");
+            return Ok(ExitCode::SUCCESS);
+        }
+        if let Some(folder) = folder
+            && backup::back_up(settings.clone(), &folder, None, false)? != ExitCode::SUCCESS
+        {
+            return Err(CliError::new(format!(
+                "nothing was deleted, because the backup has problems; to go live anyway, add --delete-orders {orders}"
+            )));
+        }
+    }
+    let args = GoLiveArgs { delete_orders: previewed.or(args.delete_orders), ..args.clone() };
+    // The backup has opened the node, which may have updated its copy of the settings.
+    let change = live_payments.map(|answers| answers.plan(settings, &args.config)).transpose()?;
+    let live_settings = change.as_ref().map_or(settings, |change| &change.settings).clone();
+    go_live(&live_settings, &args, change)
+}
+
+fn backup_folder(data_dir: &Path) -> PathBuf {
+    let name = format!("before-go-live-{}", jiff::Timestamp::now().strftime("%Y%m%dT%H%M%SZ"));
+    let backups = Path::new(PACKAGE_BACKUP_DIR);
+    if data_dir == Path::new(PACKAGE_DATA_DIR) && backups.is_dir() {
+        backups.join(name)
+    } else {
+        data_dir.with_file_name(name)
+    }
+}
+
+/// `settings` already include `change`, which is stored only if all checks pass.
+fn go_live(
+    settings: &Settings,
+    args: &GoLiveArgs,
+    change: Option<OfflineChange>,
+) -> Result<ExitCode, CliError> {
+    let mode = with_stopped_node(settings, async move |node| {
+        preview_and_confirm(node, settings, args, change).await
+    })?;
     // Closing the store has synced the mode, so the node cannot start on partly deleted data after a crash.
     if mode == PaymentMode::GoingLive {
-        with_stopped_node(&settings, async |node| Ok(node.remove_sandbox_data().await?))?;
+        with_stopped_node(settings, async |node| Ok(node.remove_sandbox_data().await?))?;
         output::line(
             "Deleted the sandbox data. Sellers who had payout accounts must connect them again, and every door \
              scanner must be online once before it is used.",
@@ -60,8 +142,12 @@ pub(super) fn run(args: &GoLiveArgs) -> Result<ExitCode, CliError> {
     }
     if mode != PaymentMode::Sandbox {
         // A backup from test mode does not protect real sales.
-        forget_backups(data_dir)?;
-        output::line("The installation is live. Start the node, and make a new backup.");
+        forget_backups(&settings.storage.data_dir)?;
+        output::line(if settings.cluster.archive.location.is_some() {
+            "The installation is live. Start the node, and check its setup page."
+        } else {
+            "The installation is live. Start the node, and make a new backup."
+        });
     }
     Ok(ExitCode::SUCCESS)
 }
@@ -83,17 +169,23 @@ fn with_stopped_node<T>(
     })
 }
 
-/// Prints the preview, or stores the operator's decision. Returns the resulting mode.
-async fn preview_and_confirm(
-    node: &StoppedNode,
-    settings: &Settings,
-    args: &GoLiveArgs,
-) -> Result<PaymentMode, CliError> {
+async fn plan_removal(node: &StoppedNode) -> Result<(PaymentMode, RemovalPlan), CliError> {
     require_sandbox(node.mode()?)?;
     let plan = node.plan().await?;
     // Planning has applied the rest of the log.
     let mode = node.mode()?;
     require_sandbox(mode)?;
+    Ok((mode, plan))
+}
+
+/// Prints the preview, or stores the operator's decision. Returns the resulting mode.
+async fn preview_and_confirm(
+    node: &StoppedNode,
+    settings: &Settings,
+    args: &GoLiveArgs,
+    change: Option<OfflineChange>,
+) -> Result<PaymentMode, CliError> {
+    let (mode, plan) = plan_removal(node).await?;
     let data = plan.data;
     let orders = plan.data.sales.orders();
     if mode == PaymentMode::GoingLive {
@@ -112,6 +204,9 @@ async fn preview_and_confirm(
         ));
     } else if args.delete_orders.is_none() {
         output::text(&preview(&plan));
+        output::line(&format!(
+            "Nothing was changed. To go live, repeat the command with --delete-orders {orders}"
+        ));
         if let Some(obstacle) = find_archive_obstacle(settings, args).await {
             output::notice(&format!("Going live is not possible yet: {obstacle}."));
         }
@@ -121,14 +216,8 @@ async fn preview_and_confirm(
             "nothing was deleted: the number of orders is {orders}; run the command without --delete-orders for a preview"
         )));
     }
-    let payments = &settings.cluster.payments;
-    if !settings.cluster.payments.is_off() && (payments.is_test_mode() || payments.has_test_publishable_key())
-    {
-        return Err(CliError::usage(format!(
-            "nothing was changed: first put Stripe's live keys in [cluster.payments] of {}, or gateway = \"none\" to \
-             sell without online card payments",
-            args.config.display()
-        )));
+    if has_test_keys(&settings.cluster.payments) {
+        return Err(live_keys_missing(&args.config));
     }
     check_providers(settings)?;
     if mode != PaymentMode::GoingLive
@@ -136,9 +225,25 @@ async fn preview_and_confirm(
     {
         return Err(CliError::new(format!("nothing was changed: {obstacle}")));
     }
+    // The settings come first, because a live installation with test keys could neither start nor go live again.
+    if let Some(change) = change {
+        change.store(&node.settings_record()?)?;
+    }
     let next = if args.keep_sales { PaymentMode::Live } else { PaymentMode::GoingLive };
     node.set_mode(next).await?;
     Ok(next)
+}
+
+fn has_test_keys(payments: &Payments) -> bool {
+    !payments.is_off() && (payments.is_test_mode() || payments.has_test_publishable_key())
+}
+
+fn live_keys_missing(config: &Path) -> CliError {
+    CliError::usage(format!(
+        "nothing was changed: first put Stripe's live keys in [cluster.payments] of {}, or gateway = \"none\" to \
+         sell without online card payments",
+        config.display()
+    ))
 }
 
 /// Returns the reason why continuous backup would not protect the first real sales.
@@ -156,7 +261,7 @@ async fn find_archive_obstacle(settings: &Settings, args: &GoLiveArgs) -> Option
             probe_archive(archive, settings.cluster.archive.session_token.as_ref(), user).await.err()?;
         format!("the archive does not work: {}. Correct [cluster.archive]", format_error_chain(&error))
     };
-    Some(format!("{reason} in {}, or add --without-archive", args.config.display()))
+    Some(format!("{reason} on the setup page or in {}, or add --without-archive", args.config.display()))
 }
 
 fn require_sandbox(mode: PaymentMode) -> Result<(), CliError> {
@@ -197,9 +302,7 @@ fn preview(plan: &RemovalPlan) -> String {
          The tickets and scans of these orders\n  \
          All holds, allotments, reports, waiting lists, wallet passes and queued messages\n\n\
          It keeps venues, halls, events, performances, price lists, promo codes, killed seats, accounts and teams.\n\n\
-         {imports}{cards}Cash and bank transfers do not pass through the gateway. Check that none of the deleted orders is real.\n\
-         Nothing was changed. To go live, repeat the command with --delete-orders {}\n",
-        sales.orders()
+         {imports}{cards}Cash and bank transfers do not pass through the gateway. Check that none of the deleted orders is real.\n"
     )
 }
 
