@@ -31,7 +31,7 @@ pub struct Payments {
     pub publishable_key: Option<String>,
     /// Path of the Apple Pay domain verification file supplied by the gateway.
     pub apple_pay_file: Option<PathBuf>,
-    /// The secret that the gateway signs its webhooks with.
+    /// The secret that the gateway signs its webhooks with. If unset for Stripe, the cluster creates its own endpoints.
     pub webhook_secret: Option<SecretSource>,
     /// The signing secret of Stripe's webhook endpoint for connected accounts.
     pub connect_webhook_secret: Option<SecretSource>,
@@ -81,6 +81,12 @@ impl Payments {
         self.gateway == GatewayKind::None
     }
 
+    /// Returns whether the cluster creates its own webhook endpoints at Stripe, and this node needs their secrets.
+    #[must_use]
+    pub fn creates_webhook_endpoints(&self) -> bool {
+        self.gateway == GatewayKind::Stripe && self.webhook_secret.is_none() && !self.via_full_node
+    }
+
     /// Returns whether payments certainly move no money: the gateway is the sandbox, or Stripe with a test key. Reads
     /// the API key. A confined box office has none, so its publishable key decides.
     #[must_use]
@@ -120,15 +126,14 @@ impl Payments {
 
     pub(crate) fn validation_rules(&self) -> [ValidationRule; 5] {
         let timeout = Duration::from_millis(100)..=Duration::from_secs(120);
-        let has_secrets = self.api_key.is_some() && self.webhook_secret.is_some();
         let is_stripe = self.gateway == GatewayKind::Stripe;
         let is_here = |url: &PublicUrl| is_loopback_host(url.as_str().trim_start_matches("http://"));
         let in_the_clear = self.url.as_ref().is_some_and(|url| !url.is_https() && !is_here(url));
         [
             rule(
                 "cluster.payments.gateway",
-                !is_stripe || has_secrets || self.via_full_node,
-                "the stripe gateway needs api_key and webhook_secret",
+                !is_stripe || self.api_key.is_some() || self.via_full_node,
+                "the stripe gateway needs api_key",
             ),
             rule(
                 "cluster.payments.publishable_key",

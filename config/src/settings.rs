@@ -248,7 +248,7 @@ mod tests {
             ),
             (
                 "[cluster.payments]\ngateway = \"stripe\"",
-                "x.toml:2:11: cluster.payments.gateway: the stripe gateway needs api_key and webhook_secret",
+                "x.toml:2:11: cluster.payments.gateway: the stripe gateway needs api_key",
             ),
         ];
         for (text, expected) in cases {

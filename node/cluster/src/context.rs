@@ -44,6 +44,7 @@ use crate::load::pacing::Pacer;
 use crate::load::sales_rush::RushDetector;
 use crate::payments::merchant_signals::MerchantSignals;
 use crate::payments::provider_lookup::KnownProviders;
+use crate::payments::webhook_secrets::CreatedWebhookSecrets;
 use crate::placement::planning::repair::Wait;
 use crate::placement::shard_moves::DeliveriesInFlight;
 use crate::replica::{Clock, Failure, Replica};
@@ -102,6 +103,7 @@ pub struct NodeContext {
     price_rule: RwLock<Option<PriceValidator>>,
     has_test_payments: AtomicBool,
     has_gateway: AtomicBool,
+    created_webhook_secrets: Mutex<CreatedWebhookSecrets>,
     is_restore_unconfirmed: Arc<AtomicBool>,
     config_argument: OnceLock<String>,
     secret_files: OnceLock<SecretFiles>,
@@ -159,6 +161,7 @@ impl NodeContext {
             price_rule: RwLock::default(),
             has_test_payments: AtomicBool::new(false),
             has_gateway: AtomicBool::new(true),
+            created_webhook_secrets: Mutex::default(),
             is_restore_unconfirmed: Arc::default(),
             config_argument: OnceLock::new(),
             secret_files: OnceLock::new(),
@@ -290,6 +293,21 @@ impl NodeContext {
     #[must_use]
     pub fn shop_names(&self) -> ShopNames {
         ShopNames::new(&self.settings())
+    }
+
+    /// Returns the secrets of the webhook endpoints that the cluster has created, as far as this node has loaded them.
+    #[must_use]
+    pub fn created_webhook_secrets(&self) -> CreatedWebhookSecrets {
+        self.created_webhook_secrets.lock().clone()
+    }
+
+    /// Sets [`Self::created_webhook_secrets`], and notifies the watchers of the settings if they have changed.
+    pub fn set_created_webhook_secrets(&self, secrets: CreatedWebhookSecrets) {
+        let mut current = self.created_webhook_secrets.lock();
+        if *current != secrets {
+            *current = secrets;
+            self.settings_changes.send_replace(());
+        }
     }
 
     /// Returns whether this node was restored, and no operator has confirmed that it replaces the old cluster. It may

@@ -23,6 +23,8 @@ use crate::webhooks::Endpoint;
 
 /// The name of the directory's record that shows whether the installation has only ever used test payments.
 pub const PAYMENT_MODE_RECORD: &str = "payment-mode";
+/// The name of the directory's record of the webhook endpoints that the cluster has created at the gateway.
+pub const WEBHOOK_ENDPOINTS_RECORD: &str = "gateway-webhooks";
 
 /// The number of rows in one command.
 const BATCH_ROWS: usize = 256;
@@ -156,7 +158,11 @@ pub fn plan_removal(
 /// Returns whether one of the directory's named records has the progress of work at the payment gateway.
 fn is_gateway_record(name: &str) -> Result<bool, FatalError> {
     match name.split('/').next().unwrap_or(name) {
-        "gateway-jobs" | "gateway-events" | "gateway-comparison" | "payout-import" => Ok(true),
+        "gateway-jobs"
+        | "gateway-events"
+        | "gateway-comparison"
+        | "payout-import"
+        | WEBHOOK_ENDPOINTS_RECORD => Ok(true),
         SETTINGS_RECORD
         | PAYMENT_MODE_RECORD
         | PENDING_ERASURES_RECORD

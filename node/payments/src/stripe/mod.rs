@@ -40,14 +40,15 @@
 //! **Amounts.** Stripe uses ISO 4217 minor units with some exceptions; see `amount`.
 //!
 //! **Webhooks.** The endpoint must send snapshot events; `webhook` lists their types. Other types are verified and
-//! ignored, as are the account's intents that have no Marquee order.
+//! ignored, as are the account's intents that have no Marquee order. `endpoints` creates such an endpoint.
 //!
-//! **Permissions.** Every request needs a row in `permissions`.
+//! **Permissions.** Every request needs a probe in `permissions`.
 
 mod amount;
 mod balance;
 mod checkout;
 mod connect;
+mod endpoints;
 mod history;
 mod metadata;
 mod methods;
@@ -60,6 +61,7 @@ mod webhook;
 mod wire;
 
 pub use amount::{amount_step, check_price, minimum_charge};
+pub use endpoints::{CreatedEndpoint, EndpointKind, ListedEndpoint};
 pub use permissions::KeyCheck;
 pub use rehearsal::{Rehearsal, RehearsalStep};
 
@@ -141,7 +143,7 @@ const METADATA_CHARS_MAX: usize = 500;
 pub struct StripeOptions {
     /// A secret key (`sk_…`) or, preferably, a restricted key (`rk_…`) that passes [`Stripe::check_key`].
     pub api_key: Secret,
-    /// The endpoint's signing secret, `whsec_…`.
+    /// The endpoint's signing secret, `whsec_…`. If it is empty, the endpoint's webhooks are rejected.
     pub webhook_secret: Secret,
     /// The publishable key (`pk_…`) for the embedded form. Without it, all customers pay on Stripe Checkout.
     pub publishable_key: Option<String>,

@@ -1,20 +1,22 @@
-//! The permissions that a restricted API key needs, and a harmless request that tests each one:
+//! The permissions that a restricted API key needs, and a harmless probe for each kind of request:
 //! <https://docs.stripe.com/keys/permissions-reference>.
 //!
-//! A read permission is tested by listing one object. A write permission is tested on an object that cannot exist,
-//! because no id of Stripe's contains `_marquee_`. Stripe rejects that request whatever the key, and with 403 if the key
-//! lacks the permission.
+//! A probe that writes lacks a required value, or names an object that cannot exist, because no id of Stripe's contains
+//! `_marquee_`. Stripe rejects that request whatever the key, and with 403 if the key lacks the permission.
 
 use std::fmt;
 
 use axum::http::{Method, StatusCode};
-use futures_util::future::try_join_all;
+use futures_util::{FutureExt, StreamExt, TryStreamExt, stream};
 use serde_json::Value;
 
 use super::Stripe;
 use crate::accounts::ACCOUNT_INVALID;
 use crate::http::HttpResponse;
 use crate::{AccountScope, GatewayError};
+
+/// More concurrent probes would exceed the rate limit of test mode, which is 25 requests per second.
+const PROBES_IN_FLIGHT_MAX: usize = 8;
 
 /// The use of Stripe for which a key needs a permission.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -24,6 +26,8 @@ pub(super) enum Need {
     Connect,
     /// Connect on a platform that cannot create v1 accounts. Only creating an account shows whether it can.
     AccountsV2,
+    /// No webhook secret is configured, so Marquee creates the endpoints.
+    Endpoints,
     Rehearsal,
 }
 
@@ -41,139 +45,192 @@ pub(super) struct Permission {
     pub(super) access: Access,
     pub(super) on_own_account: Need,
     pub(super) on_connected_accounts: Need,
-    /// The beginnings of the paths, with their queries, that need the permission.
-    paths: &'static [&'static str],
-    test_path: &'static str,
-    /// Empty for read access.
-    test_body: &'static str,
+    /// One for each kind of request that needs the permission.
+    probes: &'static [Probe],
 }
 
-pub(super) static PERMISSIONS: [Permission; 14] = [
+/// A request that changes nothing.
+#[derive(Debug)]
+struct Probe {
+    method: Method,
+    path: &'static str,
+    body: &'static str,
+}
+
+impl Probe {
+    const fn get(path: &'static str) -> Self {
+        Self { method: Method::GET, path, body: "" }
+    }
+
+    const fn post(path: &'static str, body: &'static str) -> Self {
+        Self { method: Method::POST, path, body }
+    }
+
+    /// Returns whether a request has the same method and path, apart from ids and the query.
+    fn covers(&self, method: &Method, path: &str) -> bool {
+        let own = path_segments(self.path);
+        let other = path_segments(path);
+        // Every id has a prefix such as `pi_`, unlike the `search` that can take its place.
+        let is_same =
+            |own: &str, other: &str| own == other || (own.contains("_marquee_") && other.contains('_'));
+        self.method == *method
+            && own.len() == other.len()
+            && own.into_iter().zip(other).all(|(own, other)| is_same(own, other))
+    }
+}
+
+fn path_segments(path: &str) -> Vec<&str> {
+    path.split_once('?').map_or(path, |(path, _query)| path).split('/').collect()
+}
+
+pub(super) static PERMISSIONS: [Permission; 16] = [
     Permission {
         resource: "Payment Intents",
         access: Access::Write,
         on_own_account: Need::Always,
         on_connected_accounts: Need::Connect,
-        paths: &["/v1/payment_intents"],
-        test_path: "/v1/payment_intents/pi_marquee_check/cancel",
-        test_body: "",
+        probes: &[
+            Probe::post("/v1/payment_intents/pi_marquee_check/cancel", ""),
+            Probe::post("/v1/payment_intents", "amount=1000&currency=usd&payment_method=pm_marquee_check"),
+            Probe::get("/v1/payment_intents?limit=1"),
+            Probe::get("/v1/payment_intents/pi_marquee_check"),
+            Probe::get("/v1/payment_intents/search?query=metadata%5B%27order%27%5D%3A%27marquee_check%27"),
+        ],
     },
     Permission {
         resource: "Charges and Refunds",
         access: Access::Write,
         on_own_account: Need::Always,
         on_connected_accounts: Need::Connect,
-        paths: &["/v1/refunds"],
-        test_path: "/v1/refunds",
-        test_body: "payment_intent=pi_marquee_check",
+        probes: &[
+            Probe::post("/v1/refunds", "payment_intent=pi_marquee_check"),
+            Probe::get("/v1/refunds?limit=1"),
+            Probe::get("/v1/refunds/re_marquee_check"),
+        ],
     },
     Permission {
         resource: "Checkout Sessions",
         access: Access::Write,
         on_own_account: Need::Always,
         on_connected_accounts: Need::Connect,
-        paths: &["/v1/checkout/sessions"],
-        test_path: "/v1/checkout/sessions/cs_marquee_check/expire",
-        test_body: "",
+        probes: &[
+            Probe::post("/v1/checkout/sessions/cs_marquee_check/expire", ""),
+            // A payment needs line items.
+            Probe::post("/v1/checkout/sessions", "mode=payment&client_reference_id=order_marquee_check"),
+            Probe::get("/v1/checkout/sessions/cs_marquee_check"),
+        ],
     },
     Permission {
         resource: "Payment Method Domains",
         access: Access::Write,
         on_own_account: Need::Always,
         on_connected_accounts: Need::Connect,
-        paths: &["/v1/payment_method_domains"],
-        test_path: "/v1/payment_method_domains/pmd_marquee_check/validate",
-        test_body: "",
+        probes: &[
+            Probe::post("/v1/payment_method_domains/pmd_marquee_check/validate", ""),
+            // Stripe might register any name, but not an empty one.
+            Probe::post("/v1/payment_method_domains", "domain_name="),
+        ],
     },
     Permission {
         resource: "Disputes",
         access: Access::Read,
         on_own_account: Need::Always,
         on_connected_accounts: Need::Connect,
-        paths: &["/v1/disputes"],
-        test_path: "/v1/disputes?limit=1",
-        test_body: "",
+        probes: &[Probe::get("/v1/disputes?limit=1"), Probe::get("/v1/disputes/dp_marquee_check")],
     },
     Permission {
         resource: "Events",
         access: Access::Read,
         on_own_account: Need::Always,
         on_connected_accounts: Need::Connect,
-        paths: &["/v1/events"],
-        test_path: "/v1/events?limit=1",
-        test_body: "",
+        probes: &[Probe::get("/v1/events?limit=1")],
     },
     Permission {
         resource: "Balance Transaction Sources",
         access: Access::Read,
         on_own_account: Need::Never,
         on_connected_accounts: Need::Connect,
-        paths: &["/v1/balance_transactions?"],
-        test_path: "/v1/balance_transactions?limit=1&expand%5B%5D=data.source",
-        test_body: "",
+        probes: &[Probe::get("/v1/balance_transactions?limit=1&expand%5B%5D=data.source")],
     },
     Permission {
         resource: "Balance",
         access: Access::Read,
         on_own_account: Need::Always,
         on_connected_accounts: Need::Connect,
-        paths: &["/v1/balance_transactions"],
-        test_path: "/v1/balance_transactions?limit=1",
-        test_body: "",
+        probes: &[
+            Probe::get("/v1/balance_transactions?limit=1"),
+            Probe::get("/v1/balance_transactions/txn_marquee_check"),
+        ],
+    },
+    Permission {
+        resource: "Basic Business Contact Information",
+        access: Access::Read,
+        on_own_account: Need::Always,
+        on_connected_accounts: Need::Never,
+        probes: &[Probe::get("/v1/account"), Probe::get("/v1/accounts/acct_marquee_check")],
     },
     Permission {
         resource: "Accounts",
         access: Access::Read,
         on_own_account: Need::Always,
         on_connected_accounts: Need::Never,
-        paths: &["/v1/account"],
-        test_path: "/v1/accounts?limit=1",
-        test_body: "",
+        probes: &[Probe::get("/v1/accounts?limit=1")],
     },
     Permission {
         resource: "Accounts",
         access: Access::Write,
         on_own_account: Need::Connect,
         on_connected_accounts: Need::Never,
-        paths: &["/v1/accounts"],
-        test_path: "/v1/accounts",
-        test_body: "account_token=ct_marquee_check",
+        probes: &[Probe::post("/v1/accounts", "account_token=ct_marquee_check")],
     },
     Permission {
         resource: "Account Links",
         access: Access::Write,
         on_own_account: Need::Connect,
         on_connected_accounts: Need::Never,
-        paths: &["/v1/account_links"],
-        test_path: "/v1/account_links",
-        test_body: "account=acct_marquee_check&type=account_onboarding",
+        probes: &[Probe::post("/v1/account_links", "account=acct_marquee_check&type=account_onboarding")],
     },
     Permission {
         resource: "Accounts v2",
         access: Access::Write,
         on_own_account: Need::AccountsV2,
         on_connected_accounts: Need::Never,
-        paths: &["/v2/core/accounts", "/v2/core/account_links"],
-        test_path: "/v2/core/accounts",
-        test_body: r#"{"account_token":"accttok_marquee_check","configuration":{"merchant":{}}}"#,
+        probes: &[
+            Probe::post(
+                "/v2/core/accounts",
+                r#"{"account_token":"accttok_marquee_check","configuration":{"merchant":{}}}"#,
+            ),
+            Probe::post(
+                "/v2/core/account_links",
+                r#"{"account":"acct_marquee_check","use_case":{"type":"account_onboarding"}}"#,
+            ),
+        ],
     },
     Permission {
         resource: "Confirmation Tokens (client)",
         access: Access::Write,
         on_own_account: Need::Rehearsal,
         on_connected_accounts: Need::Rehearsal,
-        paths: &["/v1/test_helpers/confirmation_tokens"],
-        test_path: "/v1/test_helpers/confirmation_tokens",
-        test_body: "payment_method=pm_marquee_check",
+        probes: &[Probe::post("/v1/test_helpers/confirmation_tokens", "payment_method=pm_marquee_check")],
     },
     Permission {
         resource: "Webhook Endpoints",
         access: Access::Read,
         on_own_account: Need::Rehearsal,
         on_connected_accounts: Need::Never,
-        paths: &["/v1/webhook_endpoints"],
-        test_path: "/v1/webhook_endpoints?limit=1",
-        test_body: "",
+        probes: &[Probe::get("/v1/webhook_endpoints?limit=1")],
+    },
+    Permission {
+        resource: "Webhook Endpoints",
+        access: Access::Write,
+        on_own_account: Need::Endpoints,
+        on_connected_accounts: Need::Never,
+        probes: &[
+            Probe::post("/v1/webhook_endpoints/we_marquee_check", ""),
+            Probe::post("/v1/webhook_endpoints", "url=no_marquee_check&enabled_events%5B%5D=refund.failed"),
+            Probe { method: Method::DELETE, path: "/v1/webhook_endpoints/we_marquee_check", body: "" },
+            Probe::get("/v1/webhook_endpoints?limit=1"),
+        ],
     },
 ];
 
@@ -204,8 +261,12 @@ impl Stripe {
     /// # Errors
     /// If Stripe rejects the key itself, or does not respond.
     pub async fn check_key(&self) -> Result<KeyCheck, GatewayError> {
+        let mut needs = vec![Need::Always];
+        if self.webhook_secret.expose().is_empty() {
+            needs.push(Need::Endpoints);
+        }
         let (mut missing, account) =
-            tokio::try_join!(self.missing_permissions(&[Need::Always]), self.find_seller_account())?;
+            tokio::try_join!(self.missing_permissions(&needs), self.find_seller_account())?;
         let has_connect = account.is_some() || self.connect_webhook_secret.is_some();
         let needs_connected_account = has_connect && account.is_none();
         if has_connect {
@@ -224,20 +285,27 @@ impl Stripe {
         needs: &[Need],
     ) -> Result<Vec<MissingPermission>, GatewayError> {
         let is_connected = self.scope.is_some();
-        let needed = PERMISSIONS.iter().filter(|permission| needs.contains(&permission.need(is_connected)));
-        let tests: Vec<_> = needed.map(|permission| self.test_permission(permission)).collect();
-        Ok(try_join_all(tests).await?.into_iter().flatten().collect())
+        let mut tests = Vec::new();
+        for permission in &PERMISSIONS {
+            if needs.contains(&permission.need(is_connected)) {
+                for probe in permission.probes {
+                    tests.push(self.test_permission(permission, probe));
+                }
+            }
+        }
+        let results: Vec<Option<MissingPermission>> =
+            stream::iter(tests).buffered(PROBES_IN_FLIGHT_MAX).try_collect::<Vec<_>>().boxed().await?;
+        let mut missing: Vec<MissingPermission> = results.into_iter().flatten().collect();
+        missing.dedup_by(|later, first| later.name == first.name);
+        Ok(missing)
     }
 
     async fn test_permission(
         &self,
         permission: &Permission,
+        probe: &Probe,
     ) -> Result<Option<MissingPermission>, GatewayError> {
-        let method = match permission.access {
-            Access::Read => Method::GET,
-            Access::Write => Method::POST,
-        };
-        let response = self.send(method, permission.test_path, None, permission.test_body.to_owned()).await?;
+        let response = self.send(probe.method.clone(), probe.path, None, probe.body.to_owned()).await?;
         if response.status.is_success() {
             return Ok(None);
         }
@@ -292,12 +360,9 @@ impl Stripe {
 }
 
 impl Permission {
-    /// Returns the first row that allows a request.
+    /// Returns the first row with a probe for this kind of request.
     pub(super) fn for_request(method: &Method, path: &str) -> Option<&'static Self> {
-        PERMISSIONS.iter().find(|permission| {
-            (method == Method::GET || permission.access == Access::Write)
-                && permission.paths.iter().any(|start| path.starts_with(start))
-        })
+        PERMISSIONS.iter().find(|permission| permission.probes.iter().any(|probe| probe.covers(method, path)))
     }
 
     pub(super) const fn need(&self, is_connected: bool) -> Need {

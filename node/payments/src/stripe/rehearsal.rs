@@ -11,6 +11,7 @@ use serde::Serialize;
 use serde_json::Value;
 use tokio::time::Instant;
 
+use super::endpoints::{ACCOUNT_EVENTS, WEBHOOK_PATH};
 use super::permissions::Need;
 use super::wire::{ErrorBody, EventList};
 use super::{Stripe, StripeOptions, error_for_status, minimum_charge, webhook};
@@ -24,7 +25,6 @@ const DECLINED_CARD: &str = "pm_card_visa_chargeDeclined";
 const THREE_D_SECURE_CARD: &str = "pm_card_threeDSecure2Required";
 const EMAIL: &str = "rehearsal@example.com";
 const RETURN_URL: &str = "https://example.com/";
-const WEBHOOK_PATH: &str = "/v1/webhooks/stripe";
 const POLL_INTERVAL: Duration = Duration::from_secs(2);
 /// The longest wait for Stripe itself, as opposed to a person who fills in its form.
 const STRIPE_WAIT_MAX: Duration = Duration::from_secs(60);
@@ -40,7 +40,6 @@ const PAYMENT_EVENTS: [&str; 9] = [
     "charge.dispute.updated",
     "charge.dispute.closed",
 ];
-const ACCOUNT_EVENTS: [&str; 2] = ["account.updated", "account.application.deauthorized"];
 
 /// The reason a rehearsal cannot start.
 #[derive(Debug, thiserror::Error)]

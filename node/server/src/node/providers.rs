@@ -5,6 +5,7 @@ use std::os::unix::fs::FileTypeExt;
 use std::path::PathBuf;
 use std::sync::Arc;
 
+use marquee_cluster::payments::webhook_secrets::CreatedWebhookSecrets;
 use marquee_config::{
     GatewayKind, Mail, Payments, PublicUrl, RelaySettings, SecretError, SecretSource, Settings, Wallets,
     Webhooks,
@@ -36,6 +37,7 @@ pub fn check_providers(settings: &Settings) -> Result<(), OpenError> {
 #[derive(Default)]
 pub(super) struct ProviderBuilder {
     pub(super) clients: ProviderClients,
+    pub(super) created_webhook_secrets: CreatedWebhookSecrets,
     payments: Option<Payments>,
     mail: Option<Mail>,
     relay: Option<RelaySettings>,
@@ -96,6 +98,7 @@ impl ProviderBuilder {
         if payments.gateway == GatewayKind::Stripe {
             inline_secrets(&mut payments.connect_webhook_secret)?;
         }
+        self.created_webhook_secrets.complete(&mut payments);
         if self.payments.as_ref() != Some(&payments) {
             let Some((gateways, guarded)) = build_gateways(&payments)? else {
                 self.remove_gateways();
@@ -217,7 +220,7 @@ pub fn build_gateways(payments: &Payments) -> Result<Option<(Gateways, Arc<Guard
 /// # Errors
 /// If a secret cannot be read, or the client rejects the settings.
 pub fn build_stripe(payments: &Payments) -> Result<Stripe, OpenError> {
-    // Configuration validation guarantees that both secrets are set, unless a full node makes the calls.
+    // Configuration validation guarantees that the API key is set, unless a full node makes the calls.
     let api_key = gateway_secret(payments.api_key.as_ref(), "")?;
     let mut options = StripeOptions::new(api_key, gateway_secret(payments.webhook_secret.as_ref(), "")?);
     options.deadline = payments.timeout;

@@ -87,6 +87,7 @@ pub(super) async fn run_reconfiguration(
                 watcher.report(&app, &[("cluster.payments", error)]);
                 continue;
             }
+            builder.created_webhook_secrets = context.created_webhook_secrets();
             watcher.report(&app, &builder.update(&settings, has_no_gateway));
             if context.has_test_payments()
                 && !builder.is_test_mode()

@@ -19,6 +19,7 @@ use super::{Node, ServeError};
 use crate::backup::ArchiveSupervisor;
 use crate::workers::host_names;
 use crate::workers::settings::{load_standalone_brand, start};
+use crate::workers::stripe_endpoints::EndpointWorker;
 use crate::{control, dns, https};
 
 impl Node {
@@ -114,6 +115,10 @@ fn spawn_gateway_jobs(app: &App, tasks: &TaskTracker) {
     let node = app.clone();
     let polling = async move { worker.run(|| run_event_polling(&node)).await };
     tasks.spawn(app.stopping.clone().run_until_cancelled_owned(polling));
+    let worker = app.replica.context().workers.register(None, "stripe-endpoints");
+    let node = app.clone();
+    let maintaining = async move { worker.run(|| EndpointWorker::run(&node)).await };
+    tasks.spawn(app.stopping.clone().run_until_cancelled_owned(maintaining));
 }
 
 /// Resolves when the other nodes reject this one.

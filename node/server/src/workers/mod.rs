@@ -8,3 +8,4 @@ pub(crate) mod overwrite;
 pub mod replica_deletion;
 pub(crate) mod sales_index;
 pub(crate) mod settings;
+pub mod stripe_endpoints;

@@ -70,6 +70,8 @@ pub enum ConditionKind {
     SalesIndexing,
     /// Polling found a refund or dispute on the gateway account in the subject whose webhook had not arrived.
     WebhooksMissed,
+    /// The cluster cannot create or check its webhook endpoints at Stripe. The subject is their base URL.
+    WebhookSetupFailed,
     /// Polling keeps failing to read or record the events of the gateway account in the subject.
     GatewayEventsUnread,
     /// Unusually many payments were declined at the venue whose id is the subject.
@@ -123,6 +125,7 @@ impl ConditionKind {
             Self::PaymentsRejected => ("payments-rejected", "finding-payments-rejected"),
             Self::CardTesting => ("card-testing", "finding-card-testing"),
             Self::WebhooksMissed => ("webhooks-missed", "finding-webhooks-missed"),
+            Self::WebhookSetupFailed => ("webhook-setup-failed", "finding-webhook-setup-failed"),
             Self::GatewayEventsUnread => ("gateway-events-unread", "finding-gateway-events-unread"),
             Self::PayoutImportFailing => ("payout-import-failing", "finding-payout-import-failing"),
             Self::SalesIndexing => ("sales-indexing", "finding-sales-indexing"),

@@ -7,4 +7,5 @@ pub(crate) mod gateway_changes;
 mod gateway_jobs;
 mod payment_rehearsal;
 pub(crate) mod payouts;
+mod stripe_endpoints;
 pub(crate) mod without_gateway;

@@ -226,6 +226,7 @@ finding-payments-rejected = Der Zahlungsanbieter hat { $amount ->
 } von { $id } ({ $name }) als ungültig zurückgewiesen (Konto: { $subject }).
 finding-payout-import-failing = { $id } ({ $name }) konnte die Zahlungsgebühren und Auszahlungen der Organisation { $subject } nicht importieren.
 finding-webhooks-missed = { $id } ({ $name }) hat eine Erstattung oder Anfechtung verbucht, deren Webhook nicht angekommen war (Konto: { $subject }).
+finding-webhook-setup-failed = { $id } ({ $name }) kann die Webhook-Endpunkte für { $subject } bei Stripe nicht anlegen oder prüfen. Zahlungen werden möglicherweise verspätet bestätigt.
 finding-gateway-events-unread = { $id } ({ $name }) kann die Suche nach verpassten Erstattungen und Anfechtungen beim Zahlungsanbieter nicht abschließen (Konto: { $subject }).
 finding-email-down = Kein SMTP-Server nimmt E-Mails von { $id } ({ $name }) an. Tickets und Anmeldelinks bleiben in der Warteschlange.
 finding-email-missing = Die in { $group } wartenden Tickets und anderen E-Mails werden nicht gesendet, weil der Leader { $id } ({ $name }) keinen SMTP-Server hat.

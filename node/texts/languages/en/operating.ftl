@@ -223,6 +223,7 @@ finding-payments-rejected = The gateway has rejected the last { $amount ->
 } from { $id } ({ $name }) for reasons other than a decline (account: { $subject }).
 finding-payout-import-failing = { $id } ({ $name }) failed to import the gateway fees and payouts of organization { $subject }.
 finding-webhooks-missed = { $id } ({ $name }) recorded a refund or dispute whose webhook had not arrived (account: { $subject }).
+finding-webhook-setup-failed = { $id } ({ $name }) cannot create or check Stripe's webhook endpoints for { $subject }. Payments may be confirmed late.
 finding-gateway-events-unread = { $id } ({ $name }) cannot finish checking the gateway for missed refunds and disputes (account: { $subject }).
 finding-email-down = No SMTP server accepts e-mail from { $id } ({ $name }). Tickets and sign-in links stay queued.
 finding-email-missing = The tickets and other e-mails queued in { $group } are not sent, because its leader { $id } ({ $name }) has no SMTP server.

@@ -226,6 +226,7 @@ finding-payments-rejected = La pasarela ha rechazado { $amount ->
 } de { $id } ({ $name }) por causas distintas de una denegación del banco (cuenta: { $subject }).
 finding-payout-import-failing = { $id } ({ $name }) no pudo importar las comisiones y liquidaciones de la organización { $subject }.
 finding-webhooks-missed = { $id } ({ $name }) registró un reembolso o una disputa cuyo webhook no había llegado (cuenta: { $subject }).
+finding-webhook-setup-failed = { $id } ({ $name }) no puede crear ni comprobar en Stripe los endpoints de webhook para { $subject }. Los pagos pueden confirmarse con retraso.
 finding-gateway-events-unread = { $id } ({ $name }) no puede terminar de buscar en la pasarela reembolsos y disputas sin registrar (cuenta: { $subject }).
 finding-email-down = Ningún servidor SMTP acepta correos de { $id } ({ $name }). Las entradas y los enlaces de acceso siguen en cola.
 finding-email-missing = Las entradas y demás correos en cola en { $group } no se envían porque su líder { $id } ({ $name }) no tiene servidor SMTP.

@@ -1,6 +1,6 @@
 //! Makes every request that the adapter has, with all optional parameters. If `MARQUEE_STRIPE_LOG` names a file, it gets
 //! the requests as the server received them. `tests/counterparts/stripe_requests.py` compares them with Stripe's SDK,
-//! and reports any path or parameter in the adapter's source that this test misses. Each request must also have a row
+//! and reports any path or parameter in the adapter's source that this test misses. Each request must also have a probe
 //! in the table of permissions.
 
 use serde_json::{Value, json};
@@ -99,8 +99,7 @@ fn permission_of(request: &Value) -> (&'static Permission, Need) {
     let method: Method = request["method"].as_str().unwrap().parse().unwrap();
     let path =
         format!("{}?{}", request["path"].as_str().unwrap(), request["query"].as_str().unwrap_or_default());
-    let permission =
-        Permission::for_request(&method, &path).unwrap_or_else(|| panic!("no permission: {request}"));
+    let permission = Permission::for_request(&method, &path).unwrap_or_else(|| panic!("no probe: {request}"));
     (permission, permission.need(request["is_connected"].as_bool().unwrap()))
 }
 
@@ -128,6 +127,13 @@ async fn every_request_pins_its_api_version() {
         assert!(!matches!(permission_of(request).1, Need::Never | Need::Rehearsal), "{request}");
     }
 
+    _ = mock.stripe.list_endpoints("cluster").await;
+    for kind in [EndpointKind::Account, EndpointKind::Connect] {
+        _ = mock.stripe.create_endpoint("cluster", kind, "https://shop.example").await;
+        mock.stripe.repair_endpoint("we_1", kind, "https://shop.example").await.unwrap();
+    }
+    mock.stripe.delete_endpoint("we_1").await.unwrap();
+
     let rehearsal = Rehearsal::new(&options, "EUR", Duration::ZERO, &|_step| ()).unwrap();
     rehearsal.test_payments().await;
     let used: Vec<&Permission> = requests.lock().iter().map(|request| permission_of(request).0).collect();
@@ -135,6 +141,7 @@ async fn every_request_pins_its_api_version() {
         assert!(used.iter().any(|used| std::ptr::eq(*used, permission)), "no request needs {permission:?}");
     }
     rehearsal.test_permissions(true).await;
+    mock.stripe.missing_permissions(&[Need::Endpoints]).await.unwrap();
     let connected = Stripe {
         scope: Some(AccountScope { account: "acct_1".to_owned(), fee_minor: 0 }),
         ..mock.stripe.clone()

@@ -33,7 +33,9 @@ async fn respond_as(State(platform): State<Platform>, request: Request) -> Respo
         return json!({"data": data, "has_more": false}).to_string().into_response();
     }
     let request = format!("{url} {}", str::from_utf8(&body).unwrap());
-    assert!(request.contains("_marquee_check"), "this request could change something: {request}");
+    let is_invalid =
+        request.contains("_marquee_check") || request == "/v1/payment_method_domains domain_name=";
+    assert!(is_invalid, "this request could change something: {request}");
     if request.contains("acct_marquee_check") {
         return error(StatusCode::FORBIDDEN, "account_invalid");
     }
@@ -41,10 +43,14 @@ async fn respond_as(State(platform): State<Platform>, request: Request) -> Respo
 }
 
 async fn check(platform: Platform, has_connect_secret: bool) -> KeyCheck {
+    check_with_secret(platform, WEBHOOK_SECRET, has_connect_secret).await
+}
+
+async fn check_with_secret(platform: Platform, webhook_secret: &str, has_connect_secret: bool) -> KeyCheck {
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let options = StripeOptions {
         base_url: format!("http://{}", listener.local_addr().unwrap()),
-        ..StripeOptions::new(Secret::new("rk_live_1"), Secret::new(WEBHOOK_SECRET))
+        ..StripeOptions::new(Secret::new("rk_live_1"), Secret::new(webhook_secret))
     };
     let app = Router::new().fallback(respond_as).with_state(platform);
     let server = tokio::spawn(async move { axum::serve(listener, app).await.unwrap() }).abort_handle();
@@ -64,6 +70,8 @@ fn names(check: &KeyCheck) -> Vec<&str> {
 async fn a_denied_request_names_its_permission() {
     for (denied, expected) in [
         (None, None),
+        (Some(("GET", "/v1/account", false)), Some("read access to Basic Business Contact Information")),
+        (Some(("POST", "/v1/checkout/sessions", false)), Some("write access to Checkout Sessions")),
         (Some(("GET", "/v1/disputes?limit=1", false)), Some("read access to Disputes")),
         (Some(("POST", "/v1/refunds", false)), Some("write access to Charges and Refunds")),
         (Some(("POST", "/v1/accounts", false)), Some("write access to Accounts")),
@@ -90,6 +98,13 @@ async fn permissions_for_connect_count_only_once_it_is_set_up() {
     assert!(with.missing[0].is_only_for_accounts_v2 && with.needs_connected_account);
 }
 
+#[tokio::test]
+async fn endpoints_need_write_access_only_without_a_webhook_secret() {
+    let platform = Platform { has_seller: false, denied: Some(("POST", "/v1/webhook_endpoints", false)) };
+    assert!(check(platform, false).await.missing.is_empty());
+    assert_eq!(names(&check_with_secret(platform, "", false).await), ["write access to Webhook Endpoints"]);
+}
+
 #[test]
 fn the_manual_lists_exactly_these_permissions() {
     let cell = |need: Need| match need {
@@ -97,6 +112,7 @@ fn the_manual_lists_exactly_these_permissions() {
         Need::Always => "Yes",
         Need::Connect => "With Connect",
         Need::AccountsV2 => "With Connect on a new platform",
+        Need::Endpoints => "Without `webhook_secret`",
         Need::Rehearsal => "For the rehearsal",
     };
     let mut table =
