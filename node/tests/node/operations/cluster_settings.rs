@@ -130,9 +130,10 @@ async fn valid_changes_reach_every_node_and_secrets_only_full_nodes() {
         set[LIMIT] = json!(3);
         cluster.send(1, "PUT", PATH, &json!({"set": set})).await.assert_problem(422, "invalid");
     }
+    let mock = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
     let mut stripe = json!({"set": {"cluster.payments": {
         "gateway": "stripe", "api_key": {"text": "sk_test_a"}, "webhook_secret": {"text": "whsec_a"},
-        "publishable_key": "pk_test_a",
+        "publishable_key": "pk_test_a", "url": format!("http://{}", mock.local_addr().unwrap()),
     }}});
     let plan = format!("{PATH}?plan=true");
     cluster.send(1, "PUT", &plan, &stripe).await.assert_problem(409, "cluster-refuses");

@@ -1,6 +1,7 @@
 //! The conventions of the Rust sources: statements, names and layout. `docs/architecture.md` gives their reasons.
 
 mod layout;
+mod mocks;
 mod statements;
 mod words;
 
