@@ -116,8 +116,8 @@ enum Command {
     Join(Box<setup::JoinArgs>),
     /// Delete the sandbox sales of a stopped node, so that it can use live payment keys.
     ///
-    /// Without --delete-orders or --keep-sales, prints a preview. On a terminal, it then asks for the live payment
-    /// keys and for confirmation, and makes a backup before it deletes anything.
+    /// Without --delete-orders or --keep-sales, prints a preview. On a terminal, it then asks for confirmation. If the
+    /// node still has test keys, it also asks for the live ones, and makes a backup before it deletes anything.
     ///
     /// Venues, halls, events, price lists and accounts stay. The command rejects an installation that may have used a
     /// live key, and a cluster of several nodes. If it is interrupted, run it again.

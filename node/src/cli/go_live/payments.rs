@@ -9,7 +9,7 @@ use marquee_config::{
 use marquee_state::secret_files::SecretFiles;
 use zeroize::Zeroizing;
 
-use crate::cli::{CliError, prompt};
+use crate::cli::{CliError, output, prompt};
 
 const STRIPE_QUESTION: &str = "Take cards online with Stripe? Without it, you sell for cash, with your own card \
     terminal, on invoice and by bank transfer, and can add Stripe later. [y/n]";
@@ -41,6 +41,12 @@ impl LivePayments {
             let is_valid = key.is_empty() || key.starts_with("pk_live_");
             is_valid.then(|| key.to_owned()).ok_or_else(|| "the key must begin with pk_live_".to_owned())
         })?;
+        if current.gateway == GatewayKind::Stripe && current.webhook_secret.is_some() {
+            output::notice(
+                "Going live removes the webhook secrets of test mode. Marquee then creates its own endpoints, so \
+                 the live key needs write access to Webhook Endpoints.",
+            );
+        }
         let mut values = vec![("gateway", "stripe"), ("api_key.text", api_key)];
         if !publishable_key.is_empty() {
             values.push(("publishable_key", publishable_key.as_str()));

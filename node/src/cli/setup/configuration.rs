@@ -27,8 +27,6 @@ require_connected_account = true
 #gateway = "stripe"
 #api_key = { file = "/etc/marquee/stripe.key" }
 #publishable_key = "pk_test_example"
-#webhook_secret = { file = "/etc/marquee/stripe-webhook.key" }
-#connect_webhook_secret = { file = "/etc/marquee/stripe-connect-webhook.key" }
 
 # Without this section, the node sends no e-mail.
 #[cluster.mail]
@@ -183,7 +181,7 @@ impl NewNode<'_> {
         }
 
         lines.push(format!("\n[storage]\ndata_dir = {}", quote_path(&paths.data_dir)));
-        lines.push("# The data cannot be read without this key. Keep a copy on another machine.".to_owned());
+        lines.push("# The data cannot be read without this key. A restore can use a new one.".to_owned());
         lines.push(format!("encryption = {{ key_file = {} }}\n", quote_path(&paths.key_file)));
         Ok(lines.join("\n"))
     }

@@ -125,14 +125,15 @@ fn steps_after_init(node: &NewNode<'_>, paths: &NodePaths, topology: Topology) -
     if topology == Topology::Standalone {
         // Only a cluster stores the settings that the setup page changes.
         return format!(
-            "  Add your payment gateway, mail server and seller details to {}.\n{}{start}{sandbox}",
+            "  Add your payment gateway, mail server and seller details to {}.\n{start}  \
+             Configure [cluster.archive], and download the recovery file at {url}/cluster/setup\n{sandbox}",
             paths.config.display(),
-            key_copy_step(paths),
         );
     }
     format!("{start}  Sign in, and follow the steps at {url}/cluster/setup\n{sandbox}")
 }
 
+/// Only a box office needs a copy of its storage key, because no other node or archive has its offline sales.
 fn key_copy_step(paths: &NodePaths) -> String {
     let key_file = paths.key_file.display();
     format!("  Keep a copy of {key_file} on another machine. The data cannot be read without it.\n")
@@ -202,7 +203,7 @@ pub(super) fn join(args: &JoinArgs) -> Result<ExitCode, CliError> {
             "Joined as {node} of the cluster {cluster:?}{}, and created {}.\n\nNext steps:\n{}{}",
             if confined { ", as a confined box office" } else { "" },
             paths.config.display(),
-            key_copy_step(&paths),
+            if topology == Topology::BoxOffice { key_copy_step(&paths) } else { String::new() },
             new_node.next_steps(&paths),
         ));
         if confined && new_node.acme {
