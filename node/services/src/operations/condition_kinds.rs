@@ -70,13 +70,15 @@ pub enum ConditionKind {
     SalesIndexing,
     /// Polling found a refund or dispute on the gateway account in the subject whose webhook had not arrived.
     WebhooksMissed,
+    /// The cluster cannot create or check its webhook endpoints at Stripe. The subject is their base URL.
+    WebhookSetupFailed,
     /// Polling keeps failing to read or record the events of the gateway account in the subject.
     GatewayEventsUnread,
     /// Unusually many payments were declined at the venue whose id is the subject.
     CardTesting,
     /// The node cannot use `dns.geoip_database`. The subject is the reason.
     GeoipUnusable,
-    /// The node routes clients by location, but the node named in the subject has no coordinates.
+    /// The full node named in the subject has no coordinates, so routing ranks it last.
     LocationMissing,
     /// Several recipients in a row were rejected, and none was accepted. The subject is the last reply.
     EmailRejected,
@@ -126,6 +128,7 @@ impl ConditionKind {
             Self::PaymentsRejected => ("payments-rejected", "finding-payments-rejected"),
             Self::CardTesting => ("card-testing", "finding-card-testing"),
             Self::WebhooksMissed => ("webhooks-missed", "finding-webhooks-missed"),
+            Self::WebhookSetupFailed => ("webhook-setup-failed", "finding-webhook-setup-failed"),
             Self::GatewayEventsUnread => ("gateway-events-unread", "finding-gateway-events-unread"),
             Self::PayoutImportFailing => ("payout-import-failing", "finding-payout-import-failing"),
             Self::SalesIndexing => ("sales-indexing", "finding-sales-indexing"),

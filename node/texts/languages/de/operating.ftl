@@ -226,6 +226,7 @@ finding-payments-rejected = Der Zahlungsanbieter hat { $amount ->
 } von { $id } ({ $name }) als ungültig zurückgewiesen (Konto: { $subject }).
 finding-payout-import-failing = { $id } ({ $name }) konnte die Zahlungsgebühren und Auszahlungen der Organisation { $subject } nicht importieren.
 finding-webhooks-missed = { $id } ({ $name }) hat eine Erstattung oder Anfechtung verbucht, deren Webhook nicht angekommen war (Konto: { $subject }).
+finding-webhook-setup-failed = { $id } ({ $name }) kann die Webhook-Endpunkte für { $subject } bei Stripe nicht anlegen oder prüfen. Zahlungen werden möglicherweise verspätet bestätigt.
 finding-gateway-events-unread = { $id } ({ $name }) kann die Suche nach verpassten Erstattungen und Anfechtungen beim Zahlungsanbieter nicht abschließen (Konto: { $subject }).
 finding-email-down = Kein SMTP-Server nimmt E-Mails von { $id } ({ $name }) an. Tickets und Anmeldelinks bleiben in der Warteschlange.
 finding-email-missing = Die in { $group } wartenden Tickets und anderen E-Mails werden nicht gesendet, weil der Leader { $id } ({ $name }) keinen SMTP-Server hat.
@@ -234,7 +235,7 @@ finding-settings-differ = { $id } ({ $name }) und n{ $amount } haben unterschied
 finding-settings-file-ignored = { $id } ({ $name }) ignoriert diese Änderungen in seiner Konfigurationsdatei, weil die Einstellungen repliziert werden: { $subject }.
 finding-settings-unusable = { $id } ({ $name }) kann die geänderten Einstellungen in { $subject } nicht anwenden und verwendet weiter die bisherigen.
 finding-geoip-unusable = { $id } ({ $name }) kann dns.geoip_database nicht verwenden, daher ortet sein DNS-Server nur die eingetragenen Netze: { $subject }.
-finding-location-missing = Der Knoten { $subject } hat keine Koordinaten, daher wählt ihn der DNS-Server von { $id } ({ $name }) zuletzt. Setzen Sie dort node.location.
+finding-location-missing = Der Knoten { $subject } hat keinen Standort, daher werden Kunden nicht nach Entfernung zu ihm geleitet. Setzen Sie dort node.location.
 finding-disk-low = { $id } ({ $name }) hat nur noch { $amount } MiB freien Speicherplatz und stoppt, wenn die Festplatte voll ist.
 finding-archive-behind = Das kontinuierliche Backup von { $id } ({ $name }) ist im Rückstand, sodass dem Archiv die neuesten Verkäufe fehlen.
 finding-archive-missing = { $group } fehlt in der fortlaufenden Sicherung, weil für { $id } ({ $name }) kein Archiv eingerichtet ist.

@@ -223,6 +223,7 @@ finding-payments-rejected = The gateway has rejected the last { $amount ->
 } from { $id } ({ $name }) for reasons other than a decline (account: { $subject }).
 finding-payout-import-failing = { $id } ({ $name }) failed to import the gateway fees and payouts of organization { $subject }.
 finding-webhooks-missed = { $id } ({ $name }) recorded a refund or dispute whose webhook had not arrived (account: { $subject }).
+finding-webhook-setup-failed = { $id } ({ $name }) cannot create or check Stripe's webhook endpoints for { $subject }. Payments may be confirmed late.
 finding-gateway-events-unread = { $id } ({ $name }) cannot finish checking the gateway for missed refunds and disputes (account: { $subject }).
 finding-email-down = No SMTP server accepts e-mail from { $id } ({ $name }). Tickets and sign-in links stay queued.
 finding-email-missing = The tickets and other e-mails queued in { $group } are not sent, because its leader { $id } ({ $name }) has no SMTP server.
@@ -231,7 +232,7 @@ finding-settings-differ = { $id } ({ $name }) and n{ $amount } have different va
 finding-settings-file-ignored = { $id } ({ $name }) ignores these edits in its configuration file, because the settings are replicated: { $subject }.
 finding-settings-unusable = { $id } ({ $name }) cannot apply the changed settings in { $subject }, and still uses the previous ones.
 finding-geoip-unusable = { $id } ({ $name }) cannot use dns.geoip_database, so its DNS server locates only the listed networks: { $subject }.
-finding-location-missing = Node { $subject } has no coordinates, so the DNS server of { $id } ({ $name }) ranks it last. Set its node.location.
+finding-location-missing = Node { $subject } has no location, so customers are not routed to it by distance. Set its node.location.
 finding-disk-low = { $id } ({ $name }) has only { $amount } MiB of free disk space, and stops when the disk is full.
 finding-archive-behind = The continuous backup of { $id } ({ $name }) is behind, so the archive lacks the latest sales.
 finding-archive-missing = { $group } is missing from the continuous backup, because { $id } ({ $name }) has no archive location.

@@ -226,6 +226,7 @@ finding-payments-rejected = La pasarela ha rechazado { $amount ->
 } de { $id } ({ $name }) por causas distintas de una denegación del banco (cuenta: { $subject }).
 finding-payout-import-failing = { $id } ({ $name }) no pudo importar las comisiones y liquidaciones de la organización { $subject }.
 finding-webhooks-missed = { $id } ({ $name }) registró un reembolso o una disputa cuyo webhook no había llegado (cuenta: { $subject }).
+finding-webhook-setup-failed = { $id } ({ $name }) no puede crear ni comprobar en Stripe los endpoints de webhook para { $subject }. Los pagos pueden confirmarse con retraso.
 finding-gateway-events-unread = { $id } ({ $name }) no puede terminar de buscar en la pasarela reembolsos y disputas sin registrar (cuenta: { $subject }).
 finding-email-down = Ningún servidor SMTP acepta correos de { $id } ({ $name }). Las entradas y los enlaces de acceso siguen en cola.
 finding-email-missing = Las entradas y demás correos en cola en { $group } no se envían porque su líder { $id } ({ $name }) no tiene servidor SMTP.
@@ -234,7 +235,7 @@ finding-settings-differ = { $id } ({ $name }) y n{ $amount } tienen valores dist
 finding-settings-file-ignored = { $id } ({ $name }) ignora estos cambios en su archivo de configuración porque los ajustes se replican: { $subject }.
 finding-settings-unusable = { $id } ({ $name }) no puede aplicar los ajustes modificados de { $subject } y sigue usando los anteriores.
 finding-geoip-unusable = { $id } ({ $name }) no puede usar dns.geoip_database, por lo que su servidor DNS solo localiza las redes configuradas: { $subject }.
-finding-location-missing = El nodo { $subject } no tiene coordenadas, por lo que el servidor DNS de { $id } ({ $name }) lo elige en último lugar. Defina su node.location.
+finding-location-missing = El nodo { $subject } no tiene ubicación, por lo que no se le envían clientes según la distancia. Defina su node.location.
 finding-disk-low = A { $id } ({ $name }) solo le quedan { $amount } MiB libres y se detendrá cuando el disco se llene.
 finding-archive-behind = La copia de seguridad continua de { $id } ({ $name }) va con retraso, por lo que al archivo le faltan las últimas ventas.
 finding-archive-missing = { $group } falta en la copia de seguridad continua porque { $id } ({ $name }) no tiene configurada la ubicación del archivo.
