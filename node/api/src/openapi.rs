@@ -74,6 +74,7 @@ pub(crate) fn complete_document(document: &utoipa::openapi::OpenApi) -> Result<V
         }
     }
     describe_conditional_reads(&mut document);
+    describe_website_routes(&mut document);
     // Mark these bodies as optional here, because `utoipa` can do so only by also allowing `null`, which the
     // handler rejects.
     document["paths"][routes::ACCOUNT_DELETE.path]["delete"]["requestBody"]["required"] = json!(false);
@@ -114,6 +115,18 @@ fn describe_conditional_reads(document: &mut Value) {
         if operation["responses"]["304"].is_null() {
             operation["responses"]["304"] = json!({"description": "The cached response is still current"});
         }
+    }
+}
+
+fn describe_website_routes(document: &mut Value) {
+    document["components"]["parameters"]["VisitorIp"] = json!({
+        "name": "Marquee-Visitor-IP", "in": "header", "required": false,
+        "description": "The IP address of the website's visitor. A Website key must send it with a `POST`. Ignored for other callers.",
+        "schema": {"type": "string"},
+    });
+    for route in routes::ALL.iter().filter(|route| route.has(RouteFlag::Website)) {
+        let method = route.method.as_str().to_ascii_lowercase();
+        add_parameter(&mut document["paths"][route.path][method.as_str()], "VisitorIp");
     }
 }
 

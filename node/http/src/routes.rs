@@ -376,7 +376,7 @@ routes! {
     GET    "/v1/movies/{id}/performances"                         Copy     Anyone                      Default Small Api  1 Browse Shared  Off    +ETag +Moderated => MOVIE_PERFORMANCES;
     GET    "/v1/events/{id}/seats"                                Copy     Anyone                      Default Small Api  1 Never  NoStore Off    +Moderated => EVENT_SEATS;
     GET    "/v1/movies/{id}/seats"                                Copy     Anyone                      Default Small Api  1 Never  NoStore Off    +Moderated => MOVIE_SEATS;
-    POST   "/v1/events/{id}/bookings"                             PerformanceId Anyone                 Default Small Api  1 Hold   NoStore Off    => EVENT_BOOKINGS;
+    POST   "/v1/events/{id}/bookings"                             PerformanceId Anyone                 Default Small Api  1 Hold   NoStore Off    +Website => EVENT_BOOKINGS;
 
     // Venues, which are called theaters too, and their halls.
     GET    "/v1/venues"                                           Copy     Anyone                      Default Small Api  1 Browse Shared  Off    +ETag => VENUES;
@@ -479,7 +479,7 @@ routes! {
     GET    "/v1/packages/{id}"                                    Id       Anyone                      Default Small Api  1 Browse NoStore Off    => PACKAGE;
     PUT    "/v1/packages/{id}"                                    Id       Organizer(EditCatalog)      Default Small Api  1 Never  NoStore Change("packages.update") needs SetUp => PACKAGE_PUT;
     DELETE "/v1/packages/{id}"                                    Id       Organizer(EditCatalog)      Default Small Api  1 Never  NoStore Change("packages.delete") needs Prepare => PACKAGE_DELETE;
-    POST   "/v1/packages/{id}/holds"                              Id       Anyone                      Default Small Api  4 Hold   NoStore Off    +SellerHost => PACKAGE_HOLDS;
+    POST   "/v1/packages/{id}/holds"                              Id       Anyone                      Default Small Api  4 Hold   NoStore Off    +SellerHost +Website => PACKAGE_HOLDS;
     GET    "/v1/packages/{id}/renewals"                           Id       Organizer(ViewOrders)       Default Small Api  1 Never  NoStore Read("packages.renewals.view") => PACKAGE_RENEWALS;
     DELETE "/v1/packages/{id}/renewals/{renewal}"                 Id       Organizer(EditOrders)       Default Small Api  1 Never  NoStore Change("packages.renewals.delete") needs ServeBuyers => PACKAGE_RENEWAL_DELETE;
     POST   "/v1/packages/{id}/invitations"                        Id       Organizer(EditCatalog)      Default Small Api  1 Never  NoStore Change("packages.invitations.create") => PACKAGE_INVITATIONS;
@@ -503,13 +503,13 @@ routes! {
     GET    "/v1/performances/{id}/seats"                          Id       Anyone                      Default Small Api  1 Never  Shared  Off    +ETag +SellerHost => PERFORMANCE_SEATS;
     GET    "/v1/performances/{id}/seats/geometry"                 Copy     Anyone                      Default Small Api  1 Never  Shared  Off    +ETag +SellerHost => PERFORMANCE_SEATS_GEOMETRY;
     GET    "/v1/performances/{id}/seats/status"                   Id       Anyone                      Default Small Api  1 Never  Shared  Off    +ETag +SellerHost => PERFORMANCE_SEATS_STATUS;
-    GET    "/v1/performances/{id}/promo-codes/{code}"             Id       Anyone                      Default Small Api  1 Never  NoStore Off    => PERFORMANCE_PROMO_CODE;
+    GET    "/v1/performances/{id}/promo-codes/{code}"             Id       Anyone                      Default Small Api  1 Never  NoStore Off    +Website => PERFORMANCE_PROMO_CODE;
     GET    "/v1/performances/{id}/seats/stream"                   Id       Anyone                      Default Small Api  1 Never  NoStore Off    +SellerHost => PERFORMANCE_SEATS_STREAM;
-    POST   "/v1/performances/{id}/holds"                          Id       Anyone                      Default Small Api  1 Hold   NoStore Off    +SellerHost => PERFORMANCE_HOLDS;
+    POST   "/v1/performances/{id}/holds"                          Id       Anyone                      Default Small Api  1 Hold   NoStore Off    +SellerHost +Website => PERFORMANCE_HOLDS;
 
     // Waiting rooms. The dispatcher serves the queue on the receiving node, unless a confined box office is involved.
     GET    "/v1/performances/{id}/queue"                          Id       Anyone                      Default Small Api  1 Never  Shared  Off    +SellerHost => PERFORMANCE_QUEUE;
-    POST   "/v1/performances/{id}/queue"                          Id       Anyone                      Default Small Api  1 Never  NoStore Off    +SellerHost => PERFORMANCE_QUEUE_POST;
+    POST   "/v1/performances/{id}/queue"                          Id       Anyone                      Default Small Api  1 Never  NoStore Off    +SellerHost +Website => PERFORMANCE_QUEUE_POST;
     GET    "/v1/performances/{id}/waiting-room"                   Id       Organizer(View)             Default Small Api  1 Never  NoStore Off    => WAITING_ROOM;
     PUT    "/v1/performances/{id}/waiting-room"                   Id       Organizer(EditCatalog)      Default Small Api  1 Never  NoStore Change("performances.waiting-room.update") needs SetUp => WAITING_ROOM_PUT;
     PATCH  "/v1/performances/{id}/waiting-room"                   Id       Organizer(EditCatalog)      Default Small Api  1 Never  NoStore Change("performances.waiting-room.update") needs SetUp => WAITING_ROOM_PATCH;
@@ -518,14 +518,14 @@ routes! {
     // Buying.
     POST   "/v1/webhooks/mail"                                    Anywhere Anyone                      Default Small Api  1 Never  NoStore Off    => WEBHOOK_MAIL;
     POST   "/v1/webhooks/{gateway}"                               Anywhere Anyone                      Default Small Api  1 Never  NoStore Off    => WEBHOOK;
-    GET    "/v1/holds/{id}"                                       Id       Holder                      Default Small Api  1 Never  NoStore Off    => HOLD;
-    PATCH  "/v1/holds/{id}"                                       Id       Holder                      Default Small Api  4 Never  NoStore Off    => HOLD_PATCH;
-    DELETE "/v1/holds/{id}"                                       Id       Holder                      Default Small Api  1 Never  NoStore Off    => HOLD_DELETE;
-    POST   "/v1/holds/{id}/extension"                             Id       Holder                      Default Small Api  1 Never  NoStore Off    => HOLD_EXTENSION;
-    POST   "/v1/bookings"                                         HoldId   Holder                      Default Small Api  1 Order  NoStore Off    => BOOKINGS;
-    POST   "/v1/baskets"                                          HoldId   Holder                      Default Small Api  4 Never  NoStore Off    => BASKETS;
-    POST   "/v1/purchases"                                        HoldId   Holder                      Default Small Api  1 Order  NoStore Off    => PURCHASES;
-    GET    "/v1/bookings/{id}"                                    Id       Holder(ViewOrders)          Default Small Api  1 Never  NoStore Read("bookings.view") => BOOKING;
+    GET    "/v1/holds/{id}"                                       Id       Holder                      Default Small Api  1 Never  NoStore Off    +Website => HOLD;
+    PATCH  "/v1/holds/{id}"                                       Id       Holder                      Default Small Api  4 Never  NoStore Off    +Website => HOLD_PATCH;
+    DELETE "/v1/holds/{id}"                                       Id       Holder                      Default Small Api  1 Never  NoStore Off    +Website => HOLD_DELETE;
+    POST   "/v1/holds/{id}/extension"                             Id       Holder                      Default Small Api  1 Never  NoStore Off    +Website => HOLD_EXTENSION;
+    POST   "/v1/bookings"                                         HoldId   Holder                      Default Small Api  1 Order  NoStore Off    +Website => BOOKINGS;
+    POST   "/v1/baskets"                                          HoldId   Holder                      Default Small Api  4 Never  NoStore Off    +Website => BASKETS;
+    POST   "/v1/purchases"                                        HoldId   Holder                      Default Small Api  1 Order  NoStore Off    +Website => PURCHASES;
+    GET    "/v1/bookings/{id}"                                    Id       Holder(ViewOrders)          Default Small Api  1 Never  NoStore Read("bookings.view") +Website => BOOKING;
     PATCH  "/v1/bookings/{id}"                                    Id       SignedIn(EditOrders)        Default Small Api  1 Never  NoStore Change("bookings.update") => BOOKING_PATCH;
     PATCH  "/v1/bookings/{id}/attendees"                          Id       Holder(EditOrders)          Default Small Api  1 Never  NoStore Change("bookings.attendees.update") => BOOKING_ATTENDEES;
     POST   "/v1/bookings/{id}/cancellation"                       Id       Holder(Refund)              Default Small Api  1 Never  NoStore Change("bookings.cancellation.create") needs Refund => BOOKING_CANCELLATION;
@@ -533,7 +533,7 @@ routes! {
     POST   "/v1/bookings/{id}/exchanges"                          Id       Holder(EditOrders)          Default Small Api  1 Never  NoStore Change("bookings.exchanges.create") needs ServeBuyers => BOOKING_EXCHANGES;
     POST   "/v1/bookings/{id}/seat-move"                          Id       SignedIn(EditOrders)        Default Small Api  1 Never  NoStore Change("bookings.seat-move.create") needs ServeBuyers => BOOKING_SEAT_MOVE;
     POST   "/v1/bookings/{id}/erasure"                            Id       Holder                      Default Small Api  1 Never  NoStore Change("bookings.erasure.create") => BOOKING_ERASURE;
-    GET    "/v1/bookings/{id}/tickets.pdf"                        Id       Holder(EditOrders)          Default Small Api  4 Never  NoStore Read("bookings.tickets.view") => BOOKING_TICKETS;
+    GET    "/v1/bookings/{id}/tickets.pdf"                        Id       Holder(EditOrders)          Default Small Api  4 Never  NoStore Read("bookings.tickets.view") +Website => BOOKING_TICKETS;
     GET    "/v1/bookings/{id}/documents"                          Id       Holder(ViewOrders)          Default Small Api  1 Never  NoStore Read("bookings.documents.view") => BOOKING_DOCUMENTS;
     POST   "/v1/bookings/{id}/documents"                          Id       Holder(Refund)              Default Small Api  1 Never  NoStore Change("bookings.documents.create") needs Refund => BOOKING_DOCUMENTS_POST;
     GET    "/v1/bookings/{id}/documents/{document}/document.pdf"  Id       Holder(ViewOrders)          Default Small Api  4 Never  NoStore Read("bookings.documents.document.view") => BOOKING_DOCUMENT_PDF;
@@ -874,6 +874,7 @@ routes! {
     GET    "/bookings"                                            FullNode Anyone                      Default Small Page 1 Never  NoStore Off    +SellerHost => PAGE_BOOKINGS;
     POST   "/bookings"                                            FullNode Anyone                      Default Small Page 1 Never  NoStore Off    +SellerHost => PAGE_BOOKINGS_FORGET;
     GET    "/bookings/{id}"                                       Id       Holder(ViewOrders)          Default Small Page 1 Never  NoStore Read("bookings.view") +SellerHost => PAGE_BOOKING;
+    GET    "/payment-return/{id}"                                 Anywhere Anyone                      Default Small Page 1 Never  NoStore Off    => PAGE_PAYMENT_RETURN;
     GET    "/bookings/{id}/tickets.pdf"                           Id       Holder(EditOrders)          Default Small Page 4 Never  NoStore Read("bookings.tickets.view") +SellerHost => PAGE_TICKETS;
     POST   "/bookings/{id}/documents"                             Id       Holder(Refund)              Default Small Page 1 Never  NoStore Change("bookings.documents.submit") +SellerHost needs Refund => PAGE_DOCUMENTS_POST;
     GET    "/bookings/{id}/documents/{document}/document.pdf"     Id       Holder(ViewOrders)          Default Small Page 4 Never  NoStore Read("bookings.documents.document.view") +SellerHost => PAGE_DOCUMENT_PDF;

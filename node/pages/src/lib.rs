@@ -180,6 +180,7 @@ fn page_router(app: &App) -> Router<App> {
         .route(&routes::PAGE_BOOKINGS, bookings::list_bookings)
         .route(&routes::PAGE_BOOKINGS_FORGET, remembered_bookings::forget_bookings)
         .route(&routes::PAGE_BOOKING, booking::show_booking)
+        .route(&routes::PAGE_PAYMENT_RETURN, booking::return_from_payment)
         .route(&routes::PAGE_CARD_SHOP, shop::show_card_shop)
         .route(&routes::PAGE_CARD_SHOP_POST, shop::submit_cards)
         .route(&routes::PAGE_CARDS_PDF, downloads::download_cards_pdf)

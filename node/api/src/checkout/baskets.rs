@@ -16,7 +16,6 @@ use marquee_ledger::{HoldId, OrderId};
 use marquee_services::RequestContext;
 use marquee_services::checkout::basket_use_cases;
 use marquee_services::checkout::basket_use_cases::BasketItem;
-use marquee_services::checkout::use_cases::OrderInput;
 use marquee_services::problem::Problem;
 use marquee_services::sales::input::{Contact, NAME_CHARS_MAX};
 use marquee_views::checkout::input::{CampaignForm, validate_answers, validate_campaign, validate_checkout};
@@ -27,7 +26,7 @@ use utoipa::ToSchema;
 
 use crate::constraints::constraints;
 use crate::created::created_response;
-use crate::orders::{PaymentMethodForm, payment_wait, render_new_order};
+use crate::orders::{PaymentMethodForm, input_with_payment, payment_wait, render_new_order};
 
 /// Holds to book together, with payment details.
 #[derive(Debug, Deserialize, ToSchema)]
@@ -169,17 +168,13 @@ pub(crate) async fn book_basket(
     Json(body): Json<BasketForm>,
 ) -> Result<Response, Problem> {
     let items = body.holds.into_iter().map(BasketHoldForm::validate).collect::<Result<Vec<_>, _>>()?;
-    let mut input = OrderInput::new(storefront.bookings_url());
+    let mut input = input_with_payment(&context, &storefront, body.payment)?;
     input.contact = Contact::new(body.email, body.name);
     input.marketing_consent = body.marketing_consent;
     input.checkout = validate_checkout(body.expected_total, body.answers, body.billing_address.as_deref())?;
     input.gift_cards = body.gift_cards;
     input.expected_rest = body.expected_rest;
     input.campaign = validate_campaign(body.campaign.as_ref())?;
-    if let Some(payment) = body.payment {
-        input.method = Some(payment.method);
-        input.gateway = payment.gateway;
-    }
     let placed = basket_use_cases::book_basket(&context, idempotency.key(), items, input).await?;
     let id = placed.first_order;
     app.selling.await_payment(id, payment_wait(&app, prefer)).await?;

@@ -19,12 +19,13 @@ use marquee_http::{App, api_handler, routes};
 use marquee_ledger::checkout::input::{HoldOptions, MAX_ANSWER_CHARS};
 use marquee_ledger::command::HoldRequest;
 use marquee_ledger::ids::TICKETS_PER_ORDER_MAX;
+use marquee_ledger::orders::order::BANK_TRANSFER_GATEWAY;
 use marquee_ledger::pricing::MAX_RULES;
 use marquee_ledger::reports::campaigns::CAMPAIGN_CHARS_MAX;
 use marquee_ledger::{EventId, HoldId, OrderId, PerformanceId, TicketId};
 use marquee_services::RequestContext;
-use marquee_services::checkout::use_cases;
 use marquee_services::checkout::use_cases::{OrderInput, buy};
+use marquee_services::checkout::{return_urls, use_cases};
 use marquee_services::orders::access::{ActingAs, load_authorized_order};
 use marquee_services::orders::account_lists::OrderFilter;
 use marquee_services::orders::after_sales;
@@ -219,17 +220,41 @@ pub(crate) struct PaymentMethodForm {
     /// With `bank_transfer`, the order holds its seats until the due date in its `bank_transfer`. That needs a
     /// performance with `pay_later`, and an account with a verified e-mail address.
     #[schema(example = "card_ok")]
-    pub(crate) method: String,
+    method: String,
     /// Name of the gateway. If given, it must be the node's configured gateway.
-    pub(crate) gateway: Option<String>,
+    gateway: Option<String>,
+    /// With `hosted` and a Website key: the page to which the buyer returns after paying or canceling. Its origin must be
+    /// among the key's `return_origins`. The booking's id is added as the query parameter `booking`.
+    return_url: Option<String>,
 }
 
 constraints!(PaymentMethodForm {
     method: combine_constraints(
         length_range(1..=use_cases::PAYMENT_METHOD_BYTES_MAX),
         matching_pattern("[!-~]+", "card_ok")
-    )
+    ),
+    return_url: max_length(return_urls::URL_BYTES_MAX)
 });
+
+/// Creates the input of an order that has only its payment method.
+pub(crate) fn input_with_payment(
+    context: &RequestContext,
+    storefront: &StorefrontUrl,
+    payment: Option<PaymentMethodForm>,
+) -> Result<OrderInput, Problem> {
+    let Some(PaymentMethodForm { method, gateway, return_url }) = payment else {
+        return Ok(OrderInput::new(storefront.bookings_url()));
+    };
+    let mut input = OrderInput::new(match return_url {
+        Some(url) => return_urls::prefix_for(context, &method, &url)?,
+        // The booking page has the instructions for the transfer.
+        None if method == BANK_TRANSFER_GATEWAY => storefront.bookings_url(),
+        None => storefront.payment_return_url(),
+    });
+    input.method = Some(method);
+    input.gateway = gateway;
+    Ok(input)
+}
 
 /// Tickets to cancel.
 #[derive(Debug, Deserialize, ToSchema)]
@@ -321,7 +346,7 @@ async fn book_hold(
     };
     // The headers would keep the request's read buffer allocated until the payment ends.
     drop(headers);
-    let mut input = OrderInput::new(storefront.bookings_url());
+    let mut input = input_with_payment(&context, &storefront, body.payment)?;
     input.contact = Contact::new(body.email, body.name);
     input.marketing_consent = body.marketing_consent;
     input.checkout = validate_checkout(body.expected_total, body.answers, body.billing_address.as_deref())?;
@@ -329,8 +354,6 @@ async fn book_hold(
     input.gift_cards = body.gift_cards;
     input.expected_rest = body.expected_rest;
     input.campaign = validate_campaign(body.campaign.as_ref())?;
-    (input.method, input.gateway) =
-        body.payment.map_or((None, None), |form| (Some(form.method), form.gateway));
     let id = use_cases::book_hold(&context, idempotency.key(), body.hold_id, token, input).await?;
     await_payment_and_respond(&app, id, &context, prefer).await
 }
@@ -361,15 +384,13 @@ async fn hold_and_book(
     if resolver.performance.event != event {
         return Err(Problem::not_found("performance"));
     }
-    let mut input = OrderInput::new(storefront.bookings_url());
+    let mut input = input_with_payment(&context, &storefront, Some(body.payment))?;
     input.contact = Contact::new(body.email, body.name);
     input.marketing_consent = body.marketing_consent;
     input.checkout = validate_checkout(body.expected_total, body.answers, body.billing_address.as_deref())?;
     input.campaign = validate_campaign(body.campaign.as_ref())?;
     input.names = body.attendees;
     input.gift_cards = body.gift_cards;
-    input.method = Some(body.payment.method);
-    input.gateway = body.payment.gateway;
     let options =
         merge_options(HoldOptions::default(), body.promo_code.as_deref(), body.add_ons, body.donation)?
             .boxed();

@@ -7,6 +7,7 @@ use marquee_http::extract::{IdempotencyKey, Json, PagedList};
 use marquee_http::routing::Routes;
 use marquee_http::{App, api_handler, routes};
 use marquee_ledger::VenueId;
+use marquee_services::checkout::return_urls::ORIGINS_MAX;
 use marquee_services::organizations::api_keys::{NewApiKey, format_id, parse_id};
 use marquee_services::organizations::credentials::{CredentialCreator, api_key_creators};
 use marquee_services::organizations::{Error, use_cases};
@@ -36,7 +37,8 @@ struct ApiKeyForm {
     /// A name that says what uses the key.
     #[schema(example = "Accounting export")]
     name: String,
-    /// The key's role. No key can manage the team, API keys or payouts.
+    /// The key's role. No key can manage the team, API keys or payouts. Only `website` can hold and book seats, and
+    /// it can do nothing else.
     role: String,
     /// The only venues that the role applies to. Defaults to the whole organization.
     #[schema(value_type = Option<Vec<String>>)]
@@ -44,13 +46,17 @@ struct ApiKeyForm {
     /// When the key stops working, as an RFC 3339 timestamp. Defaults to never.
     #[schema(example = "2099-12-31T00:00:00Z")]
     expires_at: Option<String>,
+    /// For the role `website`: the origins, such as `https://cinema.example`, that a payment's `return_url` may have.
+    #[serde(default)]
+    return_origins: Vec<String>,
 }
 
 constraints!(ApiKeyForm {
     name: non_blank_line(TEXT_CHARS_MAX),
-    role: one_of(MemberRole::ALL.map(MemberRole::name)),
+    role: one_of(MemberRole::OF_KEYS.map(MemberRole::name)),
     venues: array_of(0..=MEMBER_VENUES_MAX, prefixed_id(VenueId::PREFIX)),
-    expires_at: string_format("date-time")
+    expires_at: string_format("date-time"),
+    return_origins: max_items(ORIGINS_MAX)
 });
 
 /// A credential for programs.
@@ -65,6 +71,8 @@ struct ApiKeyBody {
     role: &'static str,
     /// The only venues that the role applies to. Empty means the whole organization.
     venues: Vec<String>,
+    /// The origins that a payment's `return_url` may have. Empty unless the role is `website`.
+    return_origins: Vec<String>,
     /// Creation time.
     created_at: String,
     /// The creator; null if unknown.
@@ -85,6 +93,7 @@ impl ApiKeyBody {
             name: key.name.clone(),
             role: key.membership.role.name(),
             venues: venue_ids(&key.membership),
+            return_origins: key.return_origins.clone(),
             created_at: format_timestamp(key.created_ms),
             expires_at: key.expires_ms.map(format_timestamp),
             last_used_at: key.last_used_ms.map(format_timestamp),
@@ -128,6 +137,7 @@ async fn create_api_key(
         name: form.name,
         membership: parse_membership(&form.role, form.venues)?,
         expires_ms: expires_at.map(|at| u64::try_from(at.as_millisecond()).unwrap_or_default()),
+        return_origins: form.return_origins,
         secret: key.derive_secret("api key"),
     };
     let (created, text) =

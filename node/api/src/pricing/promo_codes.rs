@@ -4,7 +4,7 @@ use axum::extract::{Path, State};
 use axum::http::{StatusCode, header};
 use axum::response::IntoResponse;
 use marquee_formats::timestamps::format_timestamp;
-use marquee_http::extract::{ClientIp, Id, IdempotencyKey, Json, Pagination, Query, encode_cursor};
+use marquee_http::extract::{Id, IdempotencyKey, Json, Pagination, Query, encode_cursor};
 use marquee_http::routing::Routes;
 use marquee_http::{App, api_handler, routes};
 use marquee_ledger::pricing::promo_codes::{CodeChange, CodeUsage, PromoCode};
@@ -237,11 +237,12 @@ async fn delete_code(
 async fn look_up_code(
     State(app): State<App>,
     Path((id, code)): Path<(String, String)>,
-    ClientIp(address): ClientIp,
+    context: RequestContext,
 ) -> Result<impl IntoResponse, Problem> {
     let performance = id.parse::<PerformanceId>().ok().and_then(|id| app.selling.performance(id));
     let performance = performance.ok_or_else(|| Problem::new(kinds::UNKNOWN_PERFORMANCE))?;
-    let access = app.selling.look_up_code(app.limits.limited_network(address), performance.id, &code)?;
+    context.check_website_sells(performance.id)?;
+    let access = app.selling.look_up_code(context.network, performance.id, &code)?;
     let keys = |indices: &[u8]| -> Vec<String> {
         indices
             .iter()

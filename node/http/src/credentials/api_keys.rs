@@ -54,10 +54,12 @@ pub(crate) async fn exchange(app: &App, route: Option<&Route>, key: &str) -> Res
     let now_ms = app.now_ms();
     let verified = api_keys::verify(&app.replica.catalog_cache().read(), key, now_ms);
     let (organization, id) = verified.ok_or_else(|| Problem::new(kinds::API_KEY_INVALID))?;
-    check_route(route)?;
+    let claims = api_keys::claims(&app.replica.catalog_cache().read(), id, now_ms + TOKEN_LIFETIME_MS);
+    let claims = claims.ok_or_else(|| Problem::new(kinds::API_KEY_INVALID))?;
+    check_route(route, &claims)?;
     let is_fresh = |token: &String| app.tokens.check(token, now_ms + TOKEN_LIFETIME_MS / 2).is_ok();
     let token = app.api_key_tokens.0.get(&id).filter(is_fresh).unwrap_or_else(|| {
-        let token = app.tokens.sign(&Claims::for_api_key(id, now_ms + TOKEN_LIFETIME_MS));
+        let token = app.tokens.sign(&claims);
         app.api_key_tokens.0.insert(id, token.clone());
         record_use(app, organization, id, now_ms);
         token
@@ -65,16 +67,19 @@ pub(crate) async fn exchange(app: &App, route: Option<&Route>, key: &str) -> Res
     HeaderValue::try_from(format!("Bearer {token}")).map_err(|_not_ascii| Problem::new(kinds::INTERNAL))
 }
 
-/// Checks that a key may call a route. A key is not a customer, so it has no account, holds or pages. A request
-/// without a route passes, and gets 404 or 405.
+/// Checks that a key may call a route. A key is not a customer, so it has no account or pages. Only a Website key
+/// has holds, and it has no permissions. A request without a route passes, and gets 404 or 405.
 ///
 /// # Errors
 /// `api-key-refused`.
-pub(crate) fn check_route(route: Option<&Route>) -> Result<(), Problem> {
+pub(crate) fn check_route(route: Option<&Route>, key: &Claims) -> Result<(), Problem> {
     let Some(route) = route else { return Ok(()) };
     let is_public_read = route.who == AccessRule::Anyone && route.method.is_safe();
-    let is_allowed =
-        (route.is_api() && (route.permission.is_some() || is_public_read)) || route.has(RouteFlag::AnyKey);
+    let is_allowed = if key.is_website_key() {
+        route.has(RouteFlag::Website) || (is_public_read && (route.is_api() || route.has(RouteFlag::AnyKey)))
+    } else {
+        (route.is_api() && (route.permission.is_some() || is_public_read)) || route.has(RouteFlag::AnyKey)
+    };
     if is_allowed { Ok(()) } else { Err(Problem::new(kinds::API_KEY_REFUSED)) }
 }
 

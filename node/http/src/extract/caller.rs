@@ -106,9 +106,9 @@ impl Caller {
         }
         let caller = Self::verify_credentials(parts, app)?;
         // A box office sees the tokens of forwarded requests, so a key's token is as restricted as the key.
-        if matches!(&caller, Self::Account(claims) if claims.is_api_key()) {
+        if let Some(key) = caller.optional_account().filter(|claims| claims.is_api_key()) {
             let found = crate::routing::find_route(&parts.method, parts.uri.path());
-            check_route(found.map(|found| found.route))?;
+            check_route(found.map(|found| found.route), key)?;
         }
         parts.extensions.insert(caller);
         Ok(caller)

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use axum::extract::FromRequestParts;
+use axum::http::Method;
 use axum::http::request::Parts;
 use marquee_cluster::geo::GeoRouter;
 use marquee_cluster::membership::net::ClusterNetwork;
@@ -18,21 +19,26 @@ use marquee_services::holds::unpaid_limit::ClientNetwork;
 use marquee_services::operations::HealthBoard;
 use marquee_services::organizations::OrganizationService;
 use marquee_services::outbox::Outbox;
-use marquee_services::problem::Problem;
+use marquee_services::problem::{Problem, kinds};
 use marquee_services::sales::SalesService;
 use marquee_services::search::SearchService;
 use marquee_services::tickets::wallets::PassComposer;
 use marquee_services::{NodeServices, RequestContext};
+use marquee_state::accounts::Claims;
 use marquee_state::keys::SecretKey;
 use marquee_texts::Locale;
 
 use super::{Caller, ClientIp};
 use crate::App;
+use crate::credentials::api_keys::await_new_key;
 use crate::credentials::guest_tokens;
 use crate::credentials::guest_tokens::{X_ORDER_TOKEN, X_TICKET_TOKEN};
 use crate::extract::headers::{code_from, parse_member_key};
 use crate::pipeline::seller_hosts;
 use crate::pipeline::staleness::is_directory_current;
+
+/// The header in which a Website key reports its visitor's IP address.
+const VISITOR_IP_HEADER: &str = "marquee-visitor-ip";
 
 impl FromRequestParts<App> for RequestContext {
     type Rejection = Problem;
@@ -47,8 +53,24 @@ impl FromRequestParts<App> for RequestContext {
         context.ticket_token = guest_tokens::from_header(headers, X_TICKET_TOKEN);
         context.member_key = parse_member_key(headers);
         context.seller_host = seller_hosts::from_headers(headers);
-        Ok(context)
+        let Some(key) = context.claims.filter(Claims::is_website_key) else { return Ok(context) };
+        let visitor = visitor_ip(parts, ip)?;
+        // A forwarded request can arrive before the record of its key.
+        Box::pin(await_new_key(app, key.account)).await;
+        context.into_website_visitor(key.account, visitor)
     }
+}
+
+/// Returns the IP address that a Website key reports. Only a `POST` needs one; otherwise it defaults to the `sender`.
+fn visitor_ip(parts: &Parts, sender: IpAddr) -> Result<IpAddr, Problem> {
+    let visitor = match parts.headers.get(VISITOR_IP_HEADER) {
+        Some(value) => value.to_str().ok().and_then(|text| text.trim().parse().ok()),
+        None => (parts.method != Method::POST).then_some(sender),
+    };
+    visitor.ok_or_else(|| {
+        Problem::new(kinds::INVALID_HEADER)
+            .detail("with a Website key, Marquee-Visitor-IP must be the visitor's IPv4 or IPv6 address")
+    })
 }
 
 impl App {

@@ -70,4 +70,9 @@ impl StorefrontUrl {
     pub fn bookings_url(&self) -> String {
         [self.0.as_str(), "/bookings/"].concat()
     }
+
+    /// Returns the URL prefix for a buyer who returns from the gateway, and may have no cookie; append an order id.
+    pub fn payment_return_url(&self) -> String {
+        [self.0.as_str(), "/payment-return/"].concat()
+    }
 }

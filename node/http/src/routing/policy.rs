@@ -91,6 +91,9 @@ pub enum RouteFlag {
     ETag,
     /// Any API key may call the route, although it has no permission and is no public API read.
     AnyKey,
+    /// A Website key may call the route for a visitor. The handler must take the caller from its `RequestContext`, and a
+    /// use case that sells must call `check_website_sells`.
+    Website,
     /// The path may name another organization's resource, because the handler only selects among the caller's
     /// own data, such as documents in a shared hall.
     OwnData,

@@ -11,7 +11,7 @@ use marquee_services::organizations::api_keys::{NewApiKey, format_id, parse_id};
 use marquee_services::organizations::credentials::{CredentialCreator, api_key_creators};
 use marquee_services::organizations::use_cases;
 use marquee_services::problem::Problem;
-use marquee_state::organizations::{ApiKey, Edit};
+use marquee_state::organizations::{ApiKey, Edit, MemberRole};
 use marquee_texts::FormattedTime;
 
 use super::credentials::describe_creator;
@@ -47,6 +47,7 @@ struct KeyRow {
     id: String,
     name: String,
     access: String,
+    return_origins: String,
     creator: String,
     last_used: Option<FormattedTime>,
     expires: Option<FormattedTime>,
@@ -90,9 +91,13 @@ async fn apply_change(
     }
     let days = form.get_non_empty("days").map(|days| days.parse::<u16>()).transpose();
     let days = days.map_err(|_no_number| Problem::invalid("/days", "must be a whole number"))?;
+    let membership = read_membership(form)?;
+    // The field is still submitted while another role hides it.
+    let is_website = membership.role == MemberRole::Website;
     let new = NewApiKey {
         name: form.get("name"),
-        membership: read_membership(form)?,
+        membership,
+        return_origins: if is_website { form.get_list("return_origins") } else { Vec::new() },
         expires_ms: days.map(|days| context.organizer.localizer.now_ms() + u64::from(days) * DAY_MS),
         secret: posted.derive_secret(),
     };
@@ -135,7 +140,13 @@ async fn build_page(
                 .required(),
             Field::select("days", localizer.t("api-keys-lifetime"), lifetimes),
         ];
-        fields.extend(context.membership_fields());
+        fields.extend(context.membership_fields(Some(MemberRole::Website)));
+        fields.push(
+            Field::with_kind("textarea", "return_origins", localizer.t("api-keys-origins"))
+                .with_hint(localizer.t("api-keys-origins-hint"))
+                .full_width()
+                .shown_when("role", &[MemberRole::Website.name()]),
+        );
         let group = FieldGroup::new(localizer.t("api-keys-create"), fields);
         context.sensitive_form(path, group, form_state).with_submit_label(localizer.t("api-keys-create"))
     };
@@ -158,6 +169,7 @@ fn key_row(context: &OrganizationContext, key: &ApiKey, creator: Option<&Credent
         id: format_id(key.id),
         name: key.name.clone(),
         access: context.describe_access(&key.membership),
+        return_origins: key.return_origins.join(", "),
         creator: describe_creator(localizer, creator),
         last_used: key.last_used_ms.map(|ms| localizer.format_time(ms, &TimeZone::UTC)),
         expires: key.expires_ms.map(|ms| localizer.format_time(ms, &TimeZone::UTC)),

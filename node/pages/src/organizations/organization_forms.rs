@@ -111,10 +111,11 @@ impl OrganizationContext {
         format!("{} · {venues}", self.role_name(membership.role))
     }
 
-    /// Returns the fields that [`read_membership`] parses. The role with the least access is the default.
-    pub(super) fn membership_fields(&self) -> Vec<Field> {
+    /// Returns the fields that [`read_membership`] parses. The member's role with the least access is the default,
+    /// and `key_role` is offered last.
+    pub(super) fn membership_fields(&self, key_role: Option<MemberRole>) -> Vec<Field> {
         let localizer = &self.organizer.localizer;
-        let roles = MemberRole::ALL.into_iter().rev();
+        let roles = MemberRole::ALL.into_iter().rev().chain(key_role);
         let roles = roles.map(|role| FieldOption::new(role.name(), self.role_name(role))).collect();
         let mut fields = vec![Field::select("role", localizer.t("team-role"), roles).required()];
         let options = self.venue_options();

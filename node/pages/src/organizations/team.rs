@@ -242,7 +242,7 @@ fn build_form(
     let localizer = &context.organizer.localizer;
     let path = routes::ORGANIZER_TEAM.path;
     let can_manage = context.organizer.grant.has(Permission::ManageTeam);
-    let mut fields = if can_manage { context.membership_fields() } else { Vec::new() };
+    let mut fields = if can_manage { context.membership_fields(None) } else { Vec::new() };
     if let Some(member) = selected {
         if can_manage {
             let options = vec![FieldOption::new("yes", localizer.t("credentials-keep"))];

@@ -45,6 +45,12 @@ pub(super) fn is_checkout_session(intent: &IntentId) -> bool {
     intent.as_str().starts_with("cs_")
 }
 
+/// Marks the return after paying. A website's return URL already has a query.
+fn success_url(return_url: &str) -> String {
+    let separator = if return_url.contains('?') { '&' } else { '?' };
+    format!("{return_url}{separator}back=yes")
+}
+
 impl Stripe {
     /// Creates a session, or returns the one already created with the same key.
     pub(super) async fn create_checkout_session(
@@ -59,7 +65,7 @@ impl Stripe {
         let name = details.map_or(&request.order, |details| &details.title);
         let description = details.map(describe);
         let fee = self.application_fee(&request.amount)?;
-        let come_back = format!("{}?back=yes", request.return_url);
+        let come_back = success_url(&request.return_url);
         let mut form = vec![
             ("mode", "payment"),
             ("line_items[0][quantity]", "1"),
@@ -193,6 +199,12 @@ fn stripe_locale(tag: &str) -> Option<&'static str> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn the_success_url_keeps_a_websites_query() {
+        let url = success_url("https://cinema.example/?booking=ord_1");
+        assert_eq!(url, "https://cinema.example/?booking=ord_1&back=yes");
+    }
 
     #[test]
     fn only_a_locale_that_stripe_offers_is_sent() {

@@ -48,6 +48,14 @@ impl HeldCheckout<'_> {
             OrderedHolds::Single(hold, secret) => vec![(*hold, *secret)],
             OrderedHolds::Basket(items) => items.iter().map(|item| (item.hold, item.secret)).collect(),
         };
+        if self.context.website.is_some() {
+            for (id, secret) in &secrets {
+                // The ledger handles a missing hold or a wrong secret.
+                if let Some(hold) = selling.find_hold(*id)?.filter(|hold| hold.secret == *secret) {
+                    self.context.check_website_sells(hold.performance)?;
+                }
+            }
+        }
         let free = if network.is_some() { self.find_free_holds(&secrets)? } else { FreeHolds::default() };
         let permit = if free.is_whole_purchase || self.input.is_prepaid() {
             PaymentPermit::Exempt

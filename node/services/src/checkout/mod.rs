@@ -9,5 +9,6 @@ pub mod guest_list;
 mod guest_table;
 mod guest_text;
 mod held_checkout;
+pub mod return_urls;
 mod submission;
 pub mod use_cases;

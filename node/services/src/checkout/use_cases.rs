@@ -223,6 +223,7 @@ pub async fn buy(
         return Box::pin(buy_with_cards(context, key, hold, pass, input)).await;
     }
     let performance = hold.performance;
+    context.check_website_sells(performance)?;
     let input = input.validate(context, Vec::new(), false).await?;
     let pass = admit_hold(context, pass, performance, key).await?;
     let mut placement = input.into_placement(OrderSeats::New { request: Box::new(hold), pass });

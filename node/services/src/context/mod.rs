@@ -5,6 +5,7 @@ pub mod dns_resolver;
 pub(crate) mod providers;
 pub mod quotas;
 pub(crate) mod seller_host;
+mod website;
 
 use std::net::{IpAddr, Ipv4Addr};
 use std::ops::Deref;
@@ -24,6 +25,7 @@ use marquee_state::keys::SecretKey;
 use marquee_state::organizations::{Capability, Grant, Permission, Refusal, Resource};
 use marquee_texts::{Language, Locale, Texts};
 
+use self::website::Website;
 use crate::accounts::AccountService;
 use crate::accounts::second_factor::{self, ChangeRequest};
 use crate::box_office::staff::MemberKey;
@@ -118,11 +120,11 @@ pub trait NodeServices: Send + Sync {
 #[derive(Clone)]
 pub struct RequestContext {
     node: Arc<dyn NodeServices>,
-    /// The verified account or API key, after the staff policy was applied. `None` for guests.
+    /// The verified account or API key, after the staff policy was applied. `None` for guests and a website's visitors.
     pub claims: Option<Claims>,
     /// The identity in a guest's cookie.
     pub guest: Option<u128>,
-    /// The client's IP address.
+    /// The client's IP address. For a Website key, it is that of the website's server.
     pub ip: IpAddr,
     /// The network that limits and quotas count against; `None` if it is exempt.
     pub network: Option<ClientNetwork>,
@@ -136,6 +138,8 @@ pub struct RequestContext {
     pub member_key: Option<MemberKey>,
     /// The seller's host name that received the request; `None` on the platform's hosts.
     pub seller_host: Option<SellerHost>,
+    /// The Website key that acts for the guest.
+    pub(crate) website: Option<Arc<Website>>,
     locale: Locale,
     code: Option<String>,
     is_confirmed: bool,
@@ -164,6 +168,7 @@ impl RequestContext {
             ticket_token: None,
             member_key: None,
             seller_host: None,
+            website: None,
             locale: Language::English.into(),
             code: None,
             is_confirmed: false,

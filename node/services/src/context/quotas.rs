@@ -29,6 +29,8 @@ use crate::{NodeServices, kinds};
 
 /// The quota of an IPv6 /48 as a multiple of that of a /64.
 const IPV6_SITE_MULTIPLIER: u32 = 4;
+/// The e-mails of all visitors of a Website key, as a multiple of the quota of a network.
+const WEBSITE_MULTIPLIER: u32 = 4;
 /// The free seats per network and performance if the operator sets no limit, before adjusting for the hall.
 const DEFAULT_FREE_SEATS: u32 = 200;
 /// By default, a network may always book 1/`HALL_SHARE_DIVISOR` of a hall for free.
@@ -449,9 +451,10 @@ impl<'a> Quotas<'a> {
 
     fn add_network_email(&mut self, kind: QuotaKind, network: Option<ClientNetwork>) {
         let max = settings(self.node).emails_per_network;
-        for (range, networks) in
-            network_ranges(network.filter(|_| self.node.settings().cluster.mail.is_enabled()))
-        {
+        let network = network.filter(|_| self.node.settings().cluster.mail.is_enabled());
+        let website = network.and_then(ClientNetwork::whole_website);
+        let website = website.map(|all| (all.to_bytes().to_vec(), WEBSITE_MULTIPLIER));
+        for (range, networks) in network_ranges(network).into_iter().chain(website) {
             self.add(kind, "emails_per_network", &range, 1, max.saturating_mul(networks));
         }
     }

@@ -16,6 +16,7 @@ use marquee_payments::minimum_charge_of;
 use super::own_cards::find_own_card;
 use super::parse_code;
 use crate::box_office::read_ledger;
+use crate::holds::unpaid_limit::ClientNetwork;
 use crate::pricing::code_guesses::Guesser;
 use crate::{Problem, RequestContext, kinds};
 
@@ -27,6 +28,8 @@ const VISITOR_LIMIT: usize = 10;
 const NETWORK_LIMIT: usize = 20;
 /// Wrong PINs per hour from a network, for cards that exist. It stops trying one PIN on many cards.
 const NETWORK_PIN_LIMIT: usize = 60;
+/// The limits of all visitors of a Website key, as a multiple of those of a network.
+const WEBSITE_MULTIPLIER: usize = 4;
 /// Wrong PINs per hour for one code, from all clients together.
 const PIN_LIMIT: usize = 5;
 
@@ -128,6 +131,12 @@ fn limit_guesses(
     let guesses = &context.selling().0.guesses;
     let now_ms = context.replica().now_ms();
     let network = context.network.map(|network| network.ipv6_site_range().map_or(network, |site| site.0));
+    let website = network.and_then(ClientNetwork::whole_website);
+    let network_limits = |guesser: fn(u32, Option<ClientNetwork>) -> Guesser, limit: usize| {
+        let mut limits = vec![(guesser(venue, network), limit)];
+        limits.extend(website.map(|all| (guesser(venue, Some(all)), limit * WEBSITE_MULTIPLIER)));
+        limits
+    };
     // An API key acts for many buyers.
     let account = context.claims.filter(|claims| !claims.is_api_key()).map(|claims| claims.account.0);
     let mut hourly = Vec::new();
@@ -135,15 +144,11 @@ fn limit_guesses(
     hourly.extend(code_with_pin.map(|code| (Guesser::CardPin(venue, code_key(&code.reveal())), PIN_LIMIT)));
     guesses.admit_within(&hourly, None, HOUR_MS, now_ms)?;
     if code_with_pin.is_some() {
-        let pins = [(Guesser::CardPinNetwork(venue, network), NETWORK_PIN_LIMIT)];
+        let pins = network_limits(Guesser::CardPinNetwork, NETWORK_PIN_LIMIT);
         guesses.admit_within(&pins, wrong.filter(|_hash| is_pin_checked), HOUR_MS, now_ms)?;
     }
-    let paced = guesses.admit_within(
-        &[(Guesser::CardNetwork(venue, network), NETWORK_LIMIT)],
-        wrong,
-        MINUTE_MS,
-        now_ms,
-    );
+    let paced =
+        guesses.admit_within(&network_limits(Guesser::CardNetwork, NETWORK_LIMIT), wrong, MINUTE_MS, now_ms);
     if is_pin_checked || paced.is_ok() {
         guesses.admit_within(&hourly, wrong, HOUR_MS, now_ms)?;
     }

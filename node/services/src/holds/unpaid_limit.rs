@@ -14,13 +14,14 @@
 //! starts from zero. If the table is full, the entries that would stop counting soonest are evicted.
 
 use std::collections::{BTreeMap, HashMap};
+use std::hash::{Hash, Hasher};
 use std::net::IpAddr;
 use std::sync::atomic::{AtomicU32, Ordering};
 use std::time::Duration;
 
 use marquee_ledger::holds::hold::CustomerKey;
 use marquee_ledger::orders::order::OrderStatus;
-use marquee_ledger::{Change, OrderId, PerformanceId, RequestKey};
+use marquee_ledger::{AccountId, Change, OrderId, PerformanceId, RequestKey};
 use marquee_state::machine::CommitListener;
 use parking_lot::Mutex;
 
@@ -32,6 +33,8 @@ const MIN_SEAT_CAP: u32 = 10;
 /// The allowance of an IPv6 /48 as a multiple of that of a /64. Providers assign up to a /48 to one household
 /// or office.
 const IPV6_SITE_MULTIPLIER: u32 = 4;
+/// All visitors of a Website key together leave 1/`WEBSITE_RESERVE_DIVISOR` of a hall to other buyers.
+const WEBSITE_RESERVE_DIVISOR: u32 = 4;
 /// How long an unpaid seat keeps counting after its release, as a multiple of the time it was held.
 const COOLDOWN_MULTIPLIER: u64 = 2;
 /// The maximum number of attempts to reprice or resize one hold. Each is a log entry.
@@ -47,23 +50,50 @@ const GRANTS_MAX: usize = 1 << 16;
 const MIN_SWEEP_SIZE: usize = 1 << 10;
 
 /// The network that a single client is assumed to control: one IPv4 address or an IPv6 /64.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub struct ClientNetwork(u128);
+///
+/// A network that a Website key reports differs from the same network elsewhere, so a false report affects only the
+/// visitors of that website.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub struct ClientNetwork {
+    /// The id of the reporting key, or 0. It comes first, so that a key's networks form one range.
+    website: u128,
+    bits: u128,
+}
+
+impl Hash for ClientNetwork {
+    /// Nodes of different versions exchange the hashes of networks that no key reported.
+    fn hash<H: Hasher>(&self, state: &mut H) {
+        self.bits.hash(state);
+        if self.website != 0 {
+            self.website.hash(state);
+        }
+    }
+}
 
 impl ClientNetwork {
     /// Returns the network of an IP address.
     #[must_use]
     pub fn from_ip(address: IpAddr) -> Self {
-        match address.to_canonical() {
-            IpAddr::V4(address) => Self(u32::from(address).into()),
-            IpAddr::V6(address) => Self(u128::from(address) & !u128::from(u64::MAX)),
-        }
+        let bits = match address.to_canonical() {
+            IpAddr::V4(address) => u32::from(address).into(),
+            IpAddr::V6(address) => u128::from(address) & !u128::from(u64::MAX),
+        };
+        Self { website: 0, bits }
+    }
+
+    /// Returns the network of a visitor's IP address, as reported by a Website key.
+    pub(crate) fn from_website(key: AccountId, address: IpAddr) -> Self {
+        Self { website: key.0, ..Self::from_ip(address) }
     }
 
     /// Returns bytes that uniquely identify the network.
     #[must_use]
-    pub const fn to_bytes(self) -> [u8; 16] {
-        self.0.to_be_bytes()
+    pub fn to_bytes(self) -> [u8; 16] {
+        if self.website == 0 {
+            return self.bits.to_be_bytes();
+        }
+        let hash = blake3::hash(&[self.website.to_be_bytes(), self.bits.to_be_bytes()].concat());
+        std::array::from_fn(|index| hash.as_bytes()[index])
     }
 
     /// Returns the first and last /64 of the enclosing /48, which one client may control entirely. Returns
@@ -71,13 +101,20 @@ impl ClientNetwork {
     #[must_use]
     pub fn ipv6_site_range(self) -> Option<(Self, Self)> {
         let rest = (1u128 << 80) - 1;
-        (self.0 > u32::MAX.into()).then_some((Self(self.0 & !rest), Self(self.0 | rest)))
+        let range = (Self { bits: self.bits & !rest, ..self }, Self { bits: self.bits | rest, ..self });
+        (self.bits > u32::MAX.into()).then_some(range)
+    }
+
+    /// Returns a value that stands for all networks of the reporting key, if there is one. No IP address has it, and it
+    /// sorts after the key's networks.
+    pub(crate) fn whole_website(self) -> Option<Self> {
+        (self.website != 0).then_some(Self { bits: u128::MAX, ..self })
     }
 }
 
-/// The client's network has reached its unpaid-seat limit.
+/// The client's network or Website key has reached its unpaid-seat limit.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
-#[error("one network can hold at most {max} unpaid seats for this performance")]
+#[error("one network or website can hold at most {max} unpaid seats for this performance")]
 pub struct UnpaidLimitExceeded {
     /// The limit, in seats.
     pub max: u32,
@@ -193,6 +230,16 @@ impl UnpaidSeatLimiter {
                 performance,
                 site,
                 self.seat_limit(wish.capacity, IPV6_SITE_MULTIPLIER),
+                wish.places,
+                now_ms,
+            )?;
+        }
+        if let Some(last) = network.whole_website() {
+            let max = (wish.capacity - wish.capacity / WEBSITE_RESERVE_DIVISOR).max(MIN_SEAT_CAP);
+            book.check_limit(
+                performance,
+                (ClientNetwork { bits: 0, ..last }, last),
+                max,
                 wish.places,
                 now_ms,
             )?;
@@ -641,6 +688,25 @@ mod tests {
             (1..99).map(|net| hall.hold_until_rejected(&format!("2001:db8:1:{net}::1"), 0)).sum::<u32>();
         assert_eq!(others, 600);
         assert_eq!(hall.hold_until_rejected("2001:db8:2::1", 0), 200);
+    }
+
+    #[test]
+    fn a_website_key_has_its_own_networks_and_a_total() {
+        let hall = LimiterFixture::with_capacity(200);
+        let hold = |key, visitor: u8| {
+            let network = ClientNetwork::from_website(AccountId(key), [192, 0, 2, visitor].into());
+            let request = SeatRequest {
+                network,
+                performance: PERFORMANCE,
+                capacity: 200,
+                places: 50,
+                until_ms: MINUTE,
+            };
+            hall.unpaid.try_acquire(request, None, 0).err().map(|exceeded| exceeded.max)
+        };
+        assert_eq!([1, 1, 2, 3, 4].map(|visitor| hold(7, visitor)), [None, Some(60), None, None, Some(150)]);
+        assert_eq!(hold(8, 1), None, "another key");
+        assert_eq!(hall.hold_until_rejected("192.0.2.1", 0), 60, "the visitor's own allowance");
     }
 
     #[test]

@@ -28,6 +28,7 @@ pub async fn place_hold(
 ) -> Result<PlacedHold, Problem> {
     let selling = context.selling();
     let performance = request.performance;
+    context.check_website_sells(performance)?;
     let pass = admit_hold(context, pass, performance, key).await?;
     let held = selling.hold_seats(context.seat_limit_network(performance), key, request, pass).await;
     held.map_err(|error| seat_problem(selling, performance, error))

@@ -5,7 +5,7 @@ use marquee_compile_once::compile_once;
 use marquee_ledger::{AccountId, OrganizationId, RequestKey};
 use marquee_state::accounts::Claims;
 use marquee_state::catalog::cache::CatalogIndex;
-use marquee_state::organizations::{ApiKey, Edit, Membership, Refusal};
+use marquee_state::organizations::{ApiKey, Edit, MemberRole, Membership, Refusal};
 
 use super::audit_detail::describe_edit;
 use super::{Error, OrganizationService};
@@ -25,6 +25,8 @@ pub struct NewApiKey {
     pub membership: Membership,
     /// When the key stops working, in Unix milliseconds.
     pub expires_ms: Option<u64>,
+    /// The origins to which a Website key may return buyers after a payment.
+    pub return_origins: Vec<String>,
     /// Random bytes. With an idempotency key they must be the same for every retry, which then returns the same text.
     pub secret: [u8; 32],
 }
@@ -38,6 +40,17 @@ pub fn verify(catalog: &CatalogIndex, text: &str, now_ms: u64) -> Option<(Organi
     let is_valid = blake3::hash(secret.as_bytes()) == blake3::Hash::from_bytes(key.hash)
         && key.expires_ms.is_none_or(|expires_ms| now_ms < expires_ms);
     is_valid.then_some((organization.id, key.id))
+}
+
+/// Returns the claims of an access token that stands for the key with this id, unless the key was revoked.
+#[must_use]
+pub fn claims(catalog: &CatalogIndex, id: AccountId, expires_ms: u64) -> Option<Claims> {
+    let (_organization, key) = catalog.organizations().api_key(id)?;
+    Some(if key.membership.role == MemberRole::Website {
+        Claims::for_website_key(id, expires_ms)
+    } else {
+        Claims::for_api_key(id, expires_ms)
+    })
 }
 
 /// Returns the id in a key's text, without checking the secret.
@@ -81,10 +94,10 @@ impl OrganizationService<'_> {
         organization: OrganizationId,
         new: NewApiKey,
     ) -> Result<(ApiKey, String), Error> {
-        let NewApiKey { name, membership, expires_ms, secret } = new;
+        let NewApiKey { name, membership, expires_ms, return_origins, secret } = new;
         let secret = HEXLOWER.encode(&secret);
-        let mut edit =
-            Edit::CreateApiKey { name, hash: blake3::hash(secret.as_bytes()).into(), membership, expires_ms };
+        let hash = blake3::hash(secret.as_bytes()).into();
+        let mut edit = Edit::CreateApiKey { name, hash, membership, expires_ms, return_origins };
         self.validate(organization, &mut edit)?;
         let detail = describe_edit(&edit);
         let edit = Edit::WithCreator { edit: Box::new(edit), creator: by.account };

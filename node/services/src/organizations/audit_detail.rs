@@ -28,8 +28,13 @@ pub(super) fn describe_edit(edit: &Edit) -> String {
             format!("member={account} {}", describe_access(membership))
         }
         Edit::RemoveMember(account) => format!("removed member={account}"),
-        Edit::CreateApiKey { name, membership, .. } => {
-            format!("created API key \"{name}\" {}", describe_access(membership))
+        Edit::CreateApiKey { name, membership, return_origins, .. } => {
+            let origins = return_origins.iter().map(|origin| format!(" return_origin={origin}"));
+            format!(
+                "created API key \"{name}\" {}{}",
+                describe_access(membership),
+                origins.collect::<String>()
+            )
         }
         Edit::RevokeApiKey(id) => format!("revoked key={}", format_id(*id)),
         Edit::RecordKeyUse(id) => format!("used key={}", format_id(*id)),

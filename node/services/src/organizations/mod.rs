@@ -43,8 +43,8 @@ use marquee_state::catalog::cache::{CatalogIndex, CatalogUsage};
 use marquee_state::catalog::validation::{FieldFault, FieldFaults};
 use marquee_state::organizations::command::MEMBER_VENUES_MAX;
 use marquee_state::organizations::{
-    Command, Edit, Membership, Organization, OrganizationStatus, Outcome, Permission, PlatformFee,
-    ProfileField, Refusal,
+    Command, Edit, MemberRole, Membership, Organization, OrganizationStatus, Outcome, Permission,
+    PlatformFee, ProfileField, Refusal,
 };
 use marquee_state::sanitize::normalize_text;
 
@@ -277,12 +277,16 @@ impl<'a> OrganizationService<'a> {
                 }
             }
             Edit::Invite { membership, .. } | Edit::SetMembership(_, membership) => {
+                if membership.role == MemberRole::Website {
+                    faults.add("/role", "only an API key can have the role website");
+                }
                 check_venues(&catalog, id, membership, &mut faults);
             }
-            Edit::CreateApiKey { name, membership, expires_ms, .. } => {
+            Edit::CreateApiKey { name, membership, expires_ms, return_origins, .. } => {
                 *name = normalize_text(name);
                 faults.check_line("/name", name);
                 check_venues(&catalog, id, membership, &mut faults);
+                crate::checkout::return_urls::check_origins(membership.role, return_origins, &mut faults);
                 if expires_ms.is_some_and(|ms| ms <= self.replica.now_ms()) {
                     faults.add("/expires_at", "must be in the future");
                 }

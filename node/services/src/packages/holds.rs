@@ -45,6 +45,7 @@ pub async fn hold_package(
     let mut dates = offer.dates;
     dates
         .retain(|date| offer.package.is_fixed() || input.dates.iter().any(|(chosen, _seats)| chosen == date));
+    context.check_website_sells(first)?;
     for date in &dates {
         selling.check_on_sale(key, *date).await?;
     }

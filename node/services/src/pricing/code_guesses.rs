@@ -28,6 +28,8 @@ const PERFORMANCE_LIMIT: usize = 200;
 const STRICT_CLIENT_LIMIT: usize = 2;
 /// The limit of several clients that are counted together, as a multiple of one client's.
 const GROUP_MULTIPLIER: usize = 4;
+/// The number of distinct wrong codes per window from all visitors of a Website key.
+const WEBSITE_LIMIT: usize = 100;
 /// The maximum number of counters, at about 200 bytes each.
 const MAX_COUNTERS: usize = 1 << 16;
 
@@ -37,6 +39,8 @@ pub(crate) enum Guesser {
     Network(ClientNetwork),
     /// An IPv6 /48, by its first network.
     Site(ClientNetwork),
+    /// All visitors of a Website key.
+    Website(ClientNetwork),
     /// The account that owns a hold whose network is unknown. Sellers' accounts can place any number of such holds.
     Account(AccountId),
     /// The guest who owns a hold whose network is unknown.
@@ -45,7 +49,7 @@ pub(crate) enum Guesser {
     Exempt(PerformanceId),
     /// All of a performance's clients.
     Everybody(PerformanceId),
-    /// A network that enters gift cards at a venue, or all exempt ones.
+    /// A network that enters gift cards at a venue, all networks of a Website key, or all exempt ones.
     CardNetwork(u32, Option<ClientNetwork>),
     /// The same, for the PINs of cards that exist.
     CardPinNetwork(u32, Option<ClientNetwork>),
@@ -165,10 +169,13 @@ impl GuessLimiter {
         let everybody = Guesser::Everybody(performance);
         let is_calm = self.admit_within(&[(everybody, PERFORMANCE_LIMIT)], None, WINDOW_MS, now_ms).is_ok();
         let limit = if is_calm { CLIENT_LIMIT } else { STRICT_CLIENT_LIMIT };
-        let site = if let Guesser::Network(network) = client { network.ipv6_site_range() } else { None };
+        let network = if let Guesser::Network(network) = client { Some(network) } else { None };
+        let site = network.and_then(ClientNetwork::ipv6_site_range);
+        let website = network.and_then(ClientNetwork::whole_website);
         let own_limit = if client == Guesser::Exempt(performance) { limit * GROUP_MULTIPLIER } else { limit };
         let mut limits = vec![(client, own_limit), (everybody, usize::MAX)];
         limits.extend(site.map(|(first, _last)| (Guesser::Site(first), limit * GROUP_MULTIPLIER)));
+        limits.extend(website.map(|website| (Guesser::Website(website), WEBSITE_LIMIT)));
         self.admit_within(&limits, wrong, WINDOW_MS, now_ms).map_err(PromoRefusal::TooManyGuesses)
     }
 
@@ -234,6 +241,20 @@ mod tests {
         );
         limiter.admit(client(2), PERFORMANCE, None, 1).unwrap();
         limiter.admit(client(1), PERFORMANCE, None, WINDOW_MS).unwrap();
+    }
+
+    #[test]
+    fn wrong_codes_of_all_visitors_count_toward_their_website_key() {
+        let limiter = GuessLimiter::default();
+        let visitor = |key, number: u32| {
+            Guesser::Network(ClientNetwork::from_website(AccountId(key), Ipv4Addr::from(number).into()))
+        };
+        for number in 0..100 {
+            limiter.admit(visitor(7, number), PERFORMANCE, Some(number.into()), 0).unwrap();
+        }
+        assert!(limiter.admit(visitor(7, 100), PERFORMANCE, None, 0).is_err());
+        limiter.admit(visitor(8, 1), PERFORMANCE, None, 0).unwrap();
+        limiter.admit(client(1), PERFORMANCE, None, 0).unwrap();
     }
 
     #[test]

@@ -89,7 +89,7 @@ kinds! {
     API_KEY_INVALID = 401 "api-key-invalid", "The API key is unknown, revoked or expired",
         "Ask an owner of the organization for a new key.";
     API_KEY_REFUSED = 403 "api-key-refused", "An API key cannot be used for this request",
-        "API keys work on the routes for organizers. Buy tickets without the key, and sign in for account routes and pages.";
+        "API keys work on the routes for organizers, and Website keys only on those for buying. Sign in for account routes and pages.";
     LINK_OVER = 410 "link-over", "The link has expired or was already used",
         "Request a new link.";
     LINK_OF_ANOTHER = 403 "link-of-another", "The link belongs to another account",

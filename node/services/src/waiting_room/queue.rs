@@ -31,6 +31,7 @@ pub async fn enter_queue(
     let verify = |text: &str| key.verify_token(text).ok_or_else(|| Problem::new(kinds::QUEUE_TOKEN_INVALID));
     let token = token.map(verify).transpose()?;
     let status = room_status(context.node(), id, token.map(|token| token.room)).await?;
+    context.check_website_sells(id)?;
     let cluster = context.replica().context();
     let mut owner = token.map_or_else(|| queue_owner(context), |token| token.owner);
     if token.is_none() && status.settings.require_account {
@@ -68,10 +69,12 @@ pub(crate) async fn admit_hold(
         return Ok(None);
     }
     let owner = queue_owner(context);
-    let client = match context.ip {
+    let visitor = context.network.filter(|_network| context.website.is_some());
+    let client = match (visitor, context.ip) {
         _ if context.claims.is_some() || context.guest.is_some() => owner.0,
-        IpAddr::V4(ip) => ip.to_ipv6_mapped().to_bits(),
-        IpAddr::V6(ip) => ip.to_bits(),
+        (Some(visitor), _) => u128::from_be_bytes(visitor.to_bytes()),
+        (None, IpAddr::V4(ip)) => ip.to_ipv6_mapped().to_bits(),
+        (None, IpAddr::V6(ip)) => ip.to_bits(),
     };
     let request = GateRequest { performance, pass, owner, client };
     let load = &context.replica().context().load;

@@ -97,7 +97,7 @@ impl Default for Roles {
 }
 
 impl Roles {
-    /// Marks a session on a seller's host, for which neither the account's roles nor its memberships count. Never stored.
+    /// Marks a session on a seller's host, or a Website key. Neither roles nor memberships count for it. Never stored.
     pub const BUYER_ONLY: Self = Self(0);
 
     /// Returns the set with `role` added.

@@ -104,6 +104,18 @@ impl Claims {
         Self { account: id, session: SessionId(!id.0), roles: Roles::default(), expires_ms }
     }
 
+    /// Returns the claims of a Website key, which never count as a membership.
+    #[must_use]
+    pub fn for_website_key(id: AccountId, expires_ms: u64) -> Self {
+        Self { roles: Roles::BUYER_ONLY, ..Self::for_api_key(id, expires_ms) }
+    }
+
+    /// Returns whether `account` is the id of a Website key.
+    #[must_use]
+    pub fn is_website_key(&self) -> bool {
+        self.is_api_key() && self.roles == Roles::BUYER_ONLY
+    }
+
     /// Returns whether `account` is the id of an API key.
     #[must_use]
     pub const fn is_api_key(&self) -> bool {

@@ -123,6 +123,10 @@ pub enum Edit {
         membership: Membership,
         /// When the key stops working, in Unix milliseconds.
         expires_ms: Option<u64>,
+        /// The origins to which a Website key may return buyers after a payment.
+        #[stored(since = 23)]
+        #[serde(default)]
+        return_origins: Vec<String>,
     },
     /// Deletes an API key.
     #[stored(since = 11)]

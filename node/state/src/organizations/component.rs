@@ -234,8 +234,8 @@ impl ApplyContext<'_, '_> {
                 ensure(!record.is_last_owner(*account), Refusal::LastOwner)?;
                 record.members.retain(|member| member.account != *account);
             }
-            Edit::CreateApiKey { name, hash, membership, expires_ms } => {
-                check_membership(membership)?;
+            Edit::CreateApiKey { name, hash, membership, expires_ms, return_origins } => {
+                check_owner_unlimited(membership)?;
                 ensure(record.api_keys.len() < API_KEYS_MAX, Refusal::TooManyApiKeys)?;
                 let id = self.tables.next_id(now_ms, record.id.partition())?;
                 self.outcome.api_key = Some(id);
@@ -252,6 +252,7 @@ impl ApplyContext<'_, '_> {
                     created_ms: now_ms,
                     expires_ms: *expires_ms,
                     last_used_ms: None,
+                    return_origins: return_origins.clone(),
                 });
             }
             Edit::RevokeApiKey(id) => {
@@ -486,6 +487,11 @@ fn check_permission(
 }
 
 fn check_membership(membership: &Membership) -> Result<(), Refusal> {
+    ensure(membership.role != MemberRole::Website, Refusal::NotAllowed)?;
+    check_owner_unlimited(membership)
+}
+
+fn check_owner_unlimited(membership: &Membership) -> Result<(), Refusal> {
     ensure(membership.role != MemberRole::Owner || membership.venues.is_empty(), Refusal::LimitedOwner)
 }
 

@@ -208,6 +208,10 @@ pub struct ApiKey {
     pub expires_ms: Option<u64>,
     /// The last use, in Unix milliseconds. It is written at most once an hour.
     pub last_used_ms: Option<u64>,
+    /// The origins, such as `https://cinema.example`, to which a Website key may return buyers after a payment.
+    #[stored(since = 23)]
+    #[serde(default)]
+    pub return_origins: Vec<String>,
 }
 
 /// Requirements for signing in, set by an organization for its members or by the operator for staff.

@@ -24,6 +24,9 @@ pub enum MemberRole {
     /// Reads the catalog, orders and reports.
     #[stored(since = 11)]
     ReadOnly,
+    /// Only for API keys: holds and books the organization's events for a website's visitors. Has no permission.
+    #[stored(since = 23)]
+    Website,
 }
 
 /// An action that a route or service requires the caller to be allowed.
@@ -81,8 +84,11 @@ impl Permission {
 }
 
 impl MemberRole {
-    /// Every role, from most to least powerful.
+    /// Every role of a member, from most to least powerful.
     pub const ALL: [Self; 5] = [Self::Owner, Self::Manager, Self::Finance, Self::Support, Self::ReadOnly];
+    /// Every role of an API key.
+    pub const OF_KEYS: [Self; 6] =
+        [Self::Owner, Self::Manager, Self::Finance, Self::Support, Self::ReadOnly, Self::Website];
 
     /// Returns the role's name in the API.
     #[must_use]
@@ -93,12 +99,16 @@ impl MemberRole {
             Self::Finance => "finance",
             Self::Support => "support",
             Self::ReadOnly => "read_only",
+            Self::Website => "website",
         }
     }
 
     /// Returns whether the role includes a permission.
     #[must_use]
     pub const fn has(self, permission: Permission) -> bool {
+        if matches!(self, Self::Website) {
+            return false;
+        }
         match permission {
             Permission::View | Permission::ViewOrders => true,
             Permission::ViewSales => !matches!(self, Self::Support),
@@ -124,7 +134,7 @@ impl MemberRole {
             Self::Owner => true,
             Self::Manager => matches!(other, Self::Manager | Self::Support | Self::ReadOnly),
             Self::Finance => matches!(other, Self::Finance | Self::ReadOnly),
-            Self::Support | Self::ReadOnly => self == other,
+            Self::Support | Self::ReadOnly | Self::Website => self == other,
         }
     }
 }
@@ -139,7 +149,7 @@ impl FromStr for MemberRole {
     type Err = &'static str;
 
     fn from_str(text: &str) -> Result<Self, Self::Err> {
-        let role = Self::ALL.into_iter().find(|role| role.name() == text);
-        role.ok_or("must be one of owner, manager, finance, support, read_only")
+        let role = Self::OF_KEYS.into_iter().find(|role| role.name() == text);
+        role.ok_or("must be one of owner, manager, finance, support, read_only, or website for an API key")
     }
 }

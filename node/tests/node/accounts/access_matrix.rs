@@ -45,7 +45,13 @@ pub(crate) async fn add_member(
 
 async fn add_key(app: &App, organization: OrganizationId, role: MemberRole) -> (AccountId, String) {
     let membership = Membership { role, venues: Vec::new() };
-    let new = NewApiKey { name: "CRM".to_owned(), membership, expires_ms: None, secret: [7; 32] };
+    let new = NewApiKey {
+        name: "CRM".to_owned(),
+        membership,
+        expires_ms: None,
+        return_origins: Vec::new(),
+        secret: [7; 32],
+    };
     let operator = claims(app, STRANGER, &[Role::Operator]);
     let (key, text) = app.organizations().create_api_key(None, &operator, organization, new).await.unwrap();
     (key.id, text)

@@ -198,9 +198,11 @@ async fn a_password_change_notifies_the_account() {
 #[tokio::test]
 async fn guest_recovers_bookings_by_email() {
     let (show, catcher) = start_with_mail().await;
-    show.book(&show.hold(&[0]).await, "card_ok").await;
+    let order = show.book(&show.hold(&[0]).await, "card_ok").await.json();
     wait_for_email(&catcher, "ada@example.com", "Your tickets: Harbour Lights").await;
     let mut browser = Browser::new(&show.house);
+    let returned = browser.get(&format!("/bookings/{}?back=yes", order["id"].as_str().unwrap())).await;
+    assert!(body_text(&returned).contains(r#"class="button" href="/find-bookings""#), "{returned:?}");
     let form = browser.get("/find-bookings").await;
     let wrong = browser.submit(&form, "/find-bookings", &[("email", "ada")]).await;
     assert_eq!(wrong.status, 422);

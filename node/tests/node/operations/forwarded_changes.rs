@@ -34,6 +34,7 @@ fn create_key() -> Edit {
         hash: [1; 32],
         membership: Membership::OWNER,
         expires_ms: None,
+        return_origins: Vec::new(),
     }
 }
 

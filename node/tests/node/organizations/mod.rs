@@ -9,3 +9,4 @@ mod shop_names;
 pub(crate) mod status;
 pub(crate) mod storefronts;
 pub(crate) mod teams;
+mod website_keys;

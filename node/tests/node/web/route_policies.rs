@@ -25,6 +25,8 @@ fn kinds_and_flags_fit_their_routes() {
         assert!(!route.has(RouteFlag::OwnData) || route.who == AccessRule::Organizer, "{route:?}");
         assert_eq!(route.has(RouteFlag::Xlsx), route.path.contains(".xlsx"), "{route:?}");
         assert!(!route.has(RouteFlag::AnyKey) || route.method.is_safe(), "{route:?}");
+        let is_for_guests = route.is_api() && matches!(route.who, AccessRule::Anyone | AccessRule::Holder);
+        assert!(!route.has(RouteFlag::Website) || is_for_guests, "{route:?}");
     }
 }
 

@@ -69,8 +69,13 @@ fn add_member_with_key(world: &mut World) -> Option<()> {
     let invite = Edit::Invite { id: 1, hash, email: email.clone(), membership: Membership::OWNER };
     submit(world, change_host(None, invite))?;
     submit(world, Command::Accept { organization: host(), hash, account: MEMBER, email })?;
-    let key =
-        Edit::CreateApiKey { name: "CRM".to_owned(), hash, membership: Membership::OWNER, expires_ms: None };
+    let key = Edit::CreateApiKey {
+        name: "CRM".to_owned(),
+        hash,
+        membership: Membership::OWNER,
+        expires_ms: None,
+        return_origins: Vec::new(),
+    };
     submit(world, change_host(Some(MEMBER), key))
 }
 

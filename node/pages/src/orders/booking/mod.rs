@@ -61,11 +61,13 @@ pub(crate) struct BookingPageQuery {
     payment_intent_client_secret: String,
 }
 
-/// Shown if a banking app returns the buyer to a browser without access to the booking. It is the same for every order id.
+/// Shown if the buyer returns to a browser without access to the booking: from a banking app, or after ordering through
+/// the API. It is the same for every order id.
 #[derive(Template)]
 #[template(path = "orders/payment_return.html")]
 struct PaymentReturnPage {
     frame: PageLayout,
+    sends_mail: bool,
 }
 
 /// How the visitor reached the booking page.
@@ -88,7 +90,7 @@ pub(crate) async fn show_booking(
     >,
 ) -> Result<Response, Problem> {
     if !payment_intent_client_secret.is_empty() {
-        return Ok(redirect_to(&format!("/bookings/{id}?back=yes")));
+        return Ok(redirect_after_payment(id));
     }
     let is_back = !back.is_empty();
     if let Some(secret) = guest_tokens::decode(&key) {
@@ -103,7 +105,9 @@ pub(crate) async fn show_booking(
             return match show_completion(&page_context, id)? {
                 Some(response) => Ok(response),
                 None if is_back && problem.status().is_client_error() => {
-                    page_context.render(&PaymentReturnPage { frame: page_context.layout(NavItem::Bookings) })
+                    let frame = page_context.layout(NavItem::Bookings);
+                    let sends_mail = page_context.app.settings().cluster.mail.is_enabled();
+                    page_context.render(&PaymentReturnPage { frame, sends_mail })
                 }
                 None => Err(problem),
             };
@@ -157,6 +161,15 @@ pub(crate) async fn show_booking(
         response.headers_mut().append(header::SET_COOKIE, cookie);
     }
     Ok(response)
+}
+
+/// Receives a buyer who ordered through the API, however the payment ended.
+pub(crate) async fn return_from_payment(Id(id): Id<OrderId>) -> Response {
+    redirect_after_payment(id)
+}
+
+fn redirect_after_payment(id: OrderId) -> Response {
+    redirect_to(&format!("/bookings/{id}?back=yes"))
 }
 
 /// Shows a booking with the reason why one of its forms was rejected.

@@ -33,6 +33,8 @@ pub(super) enum Payer {
     Network(ClientNetwork),
     /// An IPv6 /48, by its first network.
     Site(ClientNetwork),
+    /// All visitors of a Website key.
+    Website(ClientNetwork),
 }
 
 #[derive(Debug, PartialEq, Eq)]
@@ -82,6 +84,7 @@ impl Payer {
         let Some(network) = network else { return Vec::new() };
         let mut payers = vec![Self::Network(network)];
         payers.extend(network.ipv6_site_range().map(|(first, _last)| Self::Site(first)));
+        payers.extend(network.whole_website().map(Self::Website));
         if let Some(account) = buyer.account {
             payers.push(Self::Account(account));
         } else if !buyer.email.is_empty() {
@@ -96,7 +99,7 @@ impl Payer {
             Self::Hold(..) => 5,
             Self::Account(_) | Self::Guest(..) => 10,
             Self::Network(_) => 30,
-            Self::Site(_) => 120,
+            Self::Site(_) | Self::Website(_) => 120,
         };
         base + paid / PAID_PER_DECLINE
     }
@@ -227,10 +230,20 @@ mod tests {
 
     /// Places orders that all get `payment`. Returns their number, and the verdict that stopped them.
     fn fill(attempts: &mut PaymentAttempts, payment: &PaymentStatus) -> (u32, Verdict) {
+        let network =
+            |count: u32| ClientNetwork::from_ip(format!("2001:db8:0:{count:x}::1").parse().unwrap());
+        fill_from(attempts, payment, network)
+    }
+
+    fn fill_from(
+        attempts: &mut PaymentAttempts,
+        payment: &PaymentStatus,
+        network: impl Fn(u32) -> ClientNetwork,
+    ) -> (u32, Verdict) {
         let mut count = 0;
         loop {
-            let network = ClientNetwork::from_ip(format!("2001:db8:0:{count:x}::1").parse().unwrap());
-            let payers = Payer::of_client(Some(network), &Buyer::default());
+            assert!(count < 1_000, "no limit applies");
+            let payers = Payer::of_client(Some(network(count)), &Buyer::default());
             match attempts.admit(&payers, 0, |_order| Ok(Some(payment.clone()))).unwrap() {
                 Verdict::Admitted(number) => attempts.set_order(number, OrderId(number.into())),
                 verdict @ (Verdict::Undecided | Verdict::Blocked(_)) => return (count, verdict),
@@ -246,6 +259,18 @@ mod tests {
         assert_eq!(fill(&mut attempts, &declined), (120, Verdict::Blocked(Duration::from_millis(WINDOW_MS))));
         attempts.admit(&[], WINDOW_MS, |_order| Ok(None)).unwrap();
         assert!(attempts.tallies.is_empty() && attempts.orders.is_empty());
+    }
+
+    #[test]
+    fn declines_of_all_visitors_count_toward_their_website_key() {
+        let mut attempts = PaymentAttempts::default();
+        let declined = PaymentStatus::Declined { code: String::new(), message: String::new() };
+        for key in [7, 8] {
+            let visitor =
+                |count: u32| ClientNetwork::from_website(AccountId(key), count.to_be_bytes().into());
+            let blocked = Verdict::Blocked(Duration::from_millis(WINDOW_MS));
+            assert_eq!(fill_from(&mut attempts, &declined, visitor), (120, blocked));
+        }
     }
 
     #[test]

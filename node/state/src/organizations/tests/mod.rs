@@ -148,6 +148,15 @@ fn invitation_works_once_for_its_email_address_until_it_expires() {
 }
 
 #[test]
+fn a_member_cannot_have_the_role_website() {
+    let mut fixture = Fixture::new();
+    for edit in [invite(EVE, role(MemberRole::Website)), Edit::SetMembership(ANN, role(MemberRole::Website))]
+    {
+        assert_eq!(fixture.edit(ANN, edit), Err(Refusal::NotAllowed));
+    }
+}
+
+#[test]
 fn api_key_cannot_manage_the_team_or_payouts() {
     let mut fixture = Fixture::new();
     let create = Edit::CreateApiKey {
@@ -155,6 +164,7 @@ fn api_key_cannot_manage_the_team_or_payouts() {
         hash: [1; 32],
         membership: Membership::OWNER,
         expires_ms: None,
+        return_origins: Vec::new(),
     };
     let key = fixture.apply(&change(Some(ANN), create.clone())).unwrap().api_key.unwrap();
     for edit in [create, invite(EVE, Membership::OWNER), Edit::PayoutAccount(None)] {

@@ -172,7 +172,13 @@ impl Run {
     fn create_key(&mut self, by: Option<AccountId>) {
         let name = "CRM".to_owned();
         let membership = Membership::OWNER;
-        let edit = Edit::CreateApiKey { name, hash: [1; 32], membership, expires_ms: None };
+        let edit = Edit::CreateApiKey {
+            name,
+            hash: [1; 32],
+            membership,
+            expires_ms: None,
+            return_origins: Vec::new(),
+        };
         let is_allowed = by.is_none_or(|by| self.model.is_owner(by));
         if let Some(outcome) = self.edit(by, edit, is_allowed) {
             self.model.keys.insert(outcome.api_key.unwrap(), by);
