@@ -133,7 +133,7 @@ fn api_routes(app: &App) -> Routes {
 /// Check that the node is running
 ///
 /// For load balancers and for scripts that wait for the node to start.
-#[utoipa::path(get, operation_id = "health", path = routes::HEALTH.path, tag = "node", responses((status = 204, description = "The node is running")))]
+#[utoipa::path(get, operation_id = "check_health", path = routes::HEALTH.path, tag = "node", responses((status = 204, description = "The node is running")))]
 async fn check_health() -> axum::http::StatusCode {
     axum::http::StatusCode::NO_CONTENT
 }

@@ -125,7 +125,7 @@ struct ConversationListQuery {
 /// Replies are sent to your e-mail address and are available from `GET /v1/support/{id}`. If the conversation
 /// is about a booking, the event's organizer can reply too. You can open ten conversations a day.
 #[utoipa::path(
-    post, operation_id = "open", path = routes::SUPPORT_POST.path, tag = "support", request_body = NewConversationForm,
+    post, operation_id = "open_conversation", path = routes::SUPPORT_POST.path, tag = "support", request_body = NewConversationForm,
     responses((status = 201, description = "The conversation", body = ConversationBody)),
 )]
 async fn open_conversation(
@@ -205,7 +205,7 @@ struct OpenCountBody {
 ///
 /// Support gets the total. Organizers get the number about bookings for their events. Everyone else gets 0.
 #[utoipa::path(
-    get, operation_id = "waiting", path = routes::SUPPORT_WAITING.path, tag = "support",
+    get, operation_id = "count_open_conversations", path = routes::SUPPORT_WAITING.path, tag = "support",
     responses((status = 200, description = "The count", body = OpenCountBody)),
 )]
 async fn count_open_conversations(
@@ -245,7 +245,7 @@ async fn read_conversation(
 ///
 /// The requester can follow up. Agents can reply or leave an internal note.
 #[utoipa::path(
-    post, operation_id = "say", path = routes::CONVERSATION_MESSAGES.path, tag = "support", request_body = MessageForm,
+    post, operation_id = "add_conversation_message", path = routes::CONVERSATION_MESSAGES.path, tag = "support", request_body = MessageForm,
     params(
         ("id" = String, Path, description = "The conversation"),
         ("x-conversation-token" = Option<String>, Header, description = "A guest's conversation token"),

@@ -36,9 +36,10 @@ test("every schema is valid JSON Schema", () => {
   }
 });
 
-test("every operation has a unique id", () => {
+// An id becomes a method name in generated clients, so it needs a verb and an object.
+test("every operation has a unique id of several words", () => {
   const ids = description.operations.map(({ definition }) => definition.operationId);
-  assert.deepEqual(ids.filter((id, n) => !id || ids.indexOf(id) !== n), []);
+  assert.deepEqual(ids.filter((id, n) => !id?.includes("_") || ids.indexOf(id) !== n), []);
 });
 
 // The page /docs shows only the tags that belong to a group.

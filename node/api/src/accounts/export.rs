@@ -19,7 +19,7 @@ pub(crate) fn router(app: &App) -> Routes {
 /// wallet passes. Once your e-mail address is confirmed, it also has the guest data under it. It has no ticket codes,
 /// and no links that give access. Your password is stored only as a hash and is not included.
 #[utoipa::path(
-    get, operation_id = "export", path = routes::ACCOUNT_EXPORT.path, tag = "accounts",
+    get, operation_id = "export_account", path = routes::ACCOUNT_EXPORT.path, tag = "accounts",
     responses((status = 200, description = "The exported data", body = AccountExport)),
 )]
 async fn export_account(State(app): State<App>, context: RequestContext) -> Result<Response, Problem> {

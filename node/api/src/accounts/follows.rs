@@ -45,6 +45,7 @@ async fn list_follows(
 ///
 /// Followed items come first in your feed. You can follow up to 500.
 #[utoipa::path(
+    operation_id = "create_follow",
     put, path = routes::FOLLOW_PUT.path, tag = "accounts",
     params(
         ("kind" = String, Path, description = "`event`, `venue` or `performer`"),
@@ -65,7 +66,7 @@ async fn follow(
 /// Equivalent to following the event. You get an e-mail when performances near you are announced, at most
 /// once a day.
 #[utoipa::path(
-    post, operation_id = "notify", path = routes::EVENT_NOTIFY.path, tag = "accounts",
+    post, operation_id = "subscribe_to_event", path = routes::EVENT_NOTIFY.path, tag = "accounts",
     params(("id" = String, Path, description = "The event")),
     responses((status = 204, description = "Subscribed")),
 )]
@@ -122,6 +123,7 @@ async fn unsubscribe_from_movie(context: RequestContext, movie: Id<EventId>) -> 
 
 /// Unfollow an event, venue or performer
 #[utoipa::path(
+    operation_id = "delete_follow",
     delete, path = routes::FOLLOW_DELETE.path, tag = "accounts",
     params(
         ("kind" = String, Path, description = "`event`, `venue` or `performer`"),

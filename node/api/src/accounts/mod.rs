@@ -238,7 +238,7 @@ async fn read_account(
 /// open the link sent to it, and the current e-mail address receives a link that cancels the change. Support
 /// can change the names and postal codes of customers; operators can change every field.
 #[utoipa::path(
-    patch, operation_id = "update", path = routes::ACCOUNT_PATCH.path, tag = "accounts",
+    patch, operation_id = "update_account", path = routes::ACCOUNT_PATCH.path, tag = "accounts",
     params(
         ("id" = String, Path, description = "`me` or an account's id"),
         ("If-Match" = String, Header, description = "The account's current ETag, or `*`"),

@@ -99,7 +99,7 @@ async fn list_sessions(
 ///
 /// Signs out that device. Succeeds even if the session has already ended.
 #[utoipa::path(
-    delete, operation_id = "end", path = routes::SESSION.path, tag = "accounts",
+    delete, operation_id = "end_session", path = routes::SESSION.path, tag = "accounts",
     params(("id" = String, Path, description = "The session")),
     responses((status = 204, description = "The session has ended")),
 )]
@@ -154,7 +154,7 @@ async fn sign_in(
 /// Exchanges the refresh token for new tokens. If the response is lost, you can repeat the request within 30
 /// seconds. After that, reusing the token ends the session, because it indicates that the token was stolen.
 #[utoipa::path(
-    post, operation_id = "refresh", path = routes::SESSION_REFRESH.path, tag = "accounts",
+    post, operation_id = "refresh_session", path = routes::SESSION_REFRESH.path, tag = "accounts",
     request_body = RefreshTokenForm,
     responses((status = 200, description = "The session's new tokens", body = SessionTokensBody)),
 )]

@@ -289,7 +289,7 @@ fn return_lead_ms(minutes: Option<u32>) -> Result<Option<u64>, Problem> {
 
 /// List a venue's branches
 #[utoipa::path(
-    get, operation_id = "branches", path = routes::BRANCHES.path, tag = "box office",
+    get, operation_id = "list_branches", path = routes::BRANCHES.path, tag = "box office",
     params(("id" = String, Path, description = "The venue's id")),
     responses((status = 200, description = "All branches of the venue", body = PagedList<BranchBody>)),
 )]
@@ -324,7 +324,7 @@ async fn upsert_branch(
 
 /// List a performance's allotments
 #[utoipa::path(
-    get, operation_id = "allotments", path = routes::ALLOTMENTS.path, tag = "box office",
+    get, operation_id = "list_allotments", path = routes::ALLOTMENTS.path, tag = "box office",
     params(("id" = String, Path, description = "The performance's id")),
     responses((status = 200, description = "All current and past allotments", body = PagedList<AllotmentBody>)),
 )]
@@ -341,7 +341,7 @@ async fn list_allotments(
 /// The venue stops selling the seats immediately. The branch can sell them once it receives the allotment,
 /// within a second if it is online.
 #[utoipa::path(
-    post, operation_id = "allot", path = routes::ALLOTMENTS_POST.path, tag = "box office", request_body = AllotmentForm,
+    post, operation_id = "allot_seats", path = routes::ALLOTMENTS_POST.path, tag = "box office", request_body = AllotmentForm,
     params(("id" = String, Path, description = "The performance's id")),
     responses((status = 201, description = "The allotment", body = AllotmentBody)),
 )]
@@ -361,7 +361,7 @@ async fn allot_seats(
 ///
 /// The seats go back on sale at the venue once the branch has released them and reported all its sales.
 #[utoipa::path(
-    post, operation_id = "recall", path = routes::ALLOTMENT_RECALL.path, tag = "box office", request_body = RecallForm,
+    post, operation_id = "recall_allotment", path = routes::ALLOTMENT_RECALL.path, tag = "box office", request_body = RecallForm,
     params(("id" = String, Path, description = "The allotment's id")),
     responses((status = 200, description = "The allotment", body = AllotmentBody)),
 )]

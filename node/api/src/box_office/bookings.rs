@@ -557,7 +557,7 @@ async fn set_door_note(
 ///
 /// A till can later sell the seats by the reservation's id.
 #[utoipa::path(
-    post, operation_id = "reserve", path = routes::RESERVATIONS_POST.path, tag = "box office", request_body = ReservationForm,
+    post, operation_id = "create_reservation", path = routes::RESERVATIONS_POST.path, tag = "box office", request_body = ReservationForm,
     params(("id" = String, Path, description = "The performance's id")),
     responses((status = 201, description = "The reservation", body = ReservationBody)),
 )]

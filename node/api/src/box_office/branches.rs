@@ -94,7 +94,7 @@ constraints!(VoidSaleForm { booking_id: prefixed_id(OrderId::PREFIX) });
 
 /// List a branch's unsold seats
 #[utoipa::path(
-    get, operation_id = "stock", path = routes::BRANCH_STOCK.path, tag = "box office",
+    get, operation_id = "list_branch_stock", path = routes::BRANCH_STOCK.path, tag = "box office",
     params(("id" = String, Path, description = "The box office's id, or a venue's id for its own box office"), StockQuery),
     responses((status = 200, description = "Stock by allotment. One sale can use seats of only one allotment", body = PagedList<BranchStock>)),
 )]
@@ -132,7 +132,7 @@ async fn list_stock(
 /// The branch stops selling the seats permanently. The venue sells them again once it has been notified and
 /// the branch's pending card payments are settled or voided.
 #[utoipa::path(
-    post, operation_id = "relinquish", path = routes::BRANCH_RELINQUISHMENTS.path, tag = "box office", request_body = ReturnAllotmentForm,
+    post, operation_id = "return_allotment", path = routes::BRANCH_RELINQUISHMENTS.path, tag = "box office", request_body = ReturnAllotmentForm,
     params(("id" = String, Path, description = "The box office's id, or a venue's id for its own box office")),
     responses((status = 204, description = "The allotment was released")),
 )]
@@ -149,7 +149,7 @@ async fn return_allotment(
 ///
 /// The reseller collects the payment and owes the venue the ticket prices. Send an `Idempotency-Key`.
 #[utoipa::path(
-    post, operation_id = "resell", path = routes::BRANCH_SALES.path, tag = "box office", request_body = SaleForm,
+    post, operation_id = "sell_as_reseller", path = routes::BRANCH_SALES.path, tag = "box office", request_body = SaleForm,
     params(("id" = String, Path, description = "The box office's id, or a venue's id for its own box office")),
     responses((status = 201, description = "The booking, with its codes", body = OfficeBooking)),
 )]

@@ -216,7 +216,7 @@ fn parse_permissions(names: &[String]) -> Result<ClerkPermissions, Problem> {
 
 /// List a box office's members
 #[utoipa::path(
-    get, operation_id = "members", path = routes::OFFICE_MEMBERS.path, tag = "box office",
+    get, operation_id = "list_office_members", path = routes::OFFICE_MEMBERS.path, tag = "box office",
     params(("id" = String, Path, description = "The box office's id, or a venue's id for its own box office")),
     responses((status = 200, description = "All members", body = PagedList<MemberBody>)),
 )]
@@ -249,7 +249,7 @@ async fn list_members(
 ///
 /// Scanners belong to a venue's own box office, and resellers to a branch.
 #[utoipa::path(
-    post, operation_id = "enrol", path = routes::OFFICE_MEMBERS_POST.path, tag = "box office", request_body = MemberForm,
+    post, operation_id = "add_office_member", path = routes::OFFICE_MEMBERS_POST.path, tag = "box office", request_body = MemberForm,
     params(("id" = String, Path, description = "The box office's id, or a venue's id for its own box office")),
     responses((status = 201, description = "The member; for a device, with its setup code", body = MemberBody)),
 )]
@@ -310,7 +310,7 @@ async fn set_permissions(
 ///
 /// The member's keys are revoked immediately.
 #[utoipa::path(
-    delete, operation_id = "dismiss", path = routes::OFFICE_MEMBER_DELETE.path, tag = "box office",
+    delete, operation_id = "remove_office_member", path = routes::OFFICE_MEMBER_DELETE.path, tag = "box office",
     params(("id" = String, Path, description = "The box office's id, or a venue's id for its own box office"), ("number" = u64, Path, description = "The member's number")),
     responses((status = 204, description = "The member was removed")),
 )]

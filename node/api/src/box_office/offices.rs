@@ -158,7 +158,7 @@ pub(super) struct OfficePrice {
 /// Includes the box offices of your venues. Also includes those where your account is a clerk. A confined box
 /// office node knows only its own clerks.
 #[utoipa::path(
-    get, operation_id = "offices", path = routes::OFFICES.path, tag = "box office",
+    get, operation_id = "list_offices", path = routes::OFFICES.path, tag = "box office",
     params(Pagination),
     responses((status = 200, description = "The box offices, sorted by venue creation time", body = PagedList<OfficeSummary>)),
 )]
@@ -177,7 +177,7 @@ async fn list_offices(
 
 /// Get a box office
 #[utoipa::path(
-    get, operation_id = "office", path = routes::OFFICE.path, tag = "box office",
+    get, operation_id = "read_office", path = routes::OFFICE.path, tag = "box office",
     params(("id" = String, Path, description = "The box office's id, or a venue's id for its own box office")),
     responses((status = 200, description = "The box office and your role there", body = OfficeBody)),
 )]

@@ -510,7 +510,7 @@ impl ReceiptLinesBody {
 
 /// List a till's receipts
 #[utoipa::path(
-    get, operation_id = "receipts", path = routes::TILL_RECEIPTS.path, tag = "box office",
+    get, operation_id = "list_till_receipts", path = routes::TILL_RECEIPTS.path, tag = "box office",
     params(("id" = String, Path, description = "The till's id"), Pagination),
     responses((status = 200, description = "The receipts, newest first", body = PagedList<TillReceiptBody>)),
 )]

@@ -469,7 +469,7 @@ async fn move_cash(at: TillContext, Json(form): Json<CashMovementForm>) -> Recei
 ///
 /// For the event of a guest organization, comps and returns of orders that were not paid at a till need its consent.
 #[utoipa::path(
-    post, operation_id = "trade", path = routes::TILL_TRANSACTIONS.path, tag = "box office", request_body = TransactionForm,
+    post, operation_id = "record_till_transaction", path = routes::TILL_TRANSACTIONS.path, tag = "box office", request_body = TransactionForm,
     params(("id" = String, Path, description = "The till's id")),
     responses((status = 201, description = "The receipt, with the booking and its codes", body = TillReceiptBody)),
 )]

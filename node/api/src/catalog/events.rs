@@ -375,7 +375,7 @@ async fn read_event(
 ///
 /// Alias of `GET /v1/events/{id}`.
 #[utoipa::path(
-    get, operation_id = "details", path = routes::EVENT_DETAILS.path, tag = "catalog", params(("id" = String, Path, description = "The event's id")),
+    get, operation_id = "read_event_details", path = routes::EVENT_DETAILS.path, tag = "catalog", params(("id" = String, Path, description = "The event's id")),
     responses((status = 200, description = "The event", body = EventBody)),
 )]
 async fn read_event_details(
@@ -425,7 +425,7 @@ async fn read_movie_details(
 ///
 /// Sorted by start time. Includes cancelled performances.
 #[utoipa::path(
-    get, operation_id = "performances", path = routes::EVENT_PERFORMANCES.path, tag = "catalog",
+    get, operation_id = "list_event_performances", path = routes::EVENT_PERFORMANCES.path, tag = "catalog",
     params(("id" = String, Path, description = "The event's id"), PerformanceListQuery, Pagination),
     responses((status = 200, description = "A page of performances", body = PagedList<PerformanceBody>)),
 )]

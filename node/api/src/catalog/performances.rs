@@ -794,7 +794,7 @@ async fn cancel_performance(
 /// sales is omitted, it moves by the same amount as the start. Scanned tickets stay used, unless you undo the
 /// performance's scans.
 #[utoipa::path(
-    post, operation_id = "reschedule", path = routes::PERFORMANCE_RESCHEDULE.path, tag = "organizing", request_body = TimesForm,
+    post, operation_id = "reschedule_performance", path = routes::PERFORMANCE_RESCHEDULE.path, tag = "organizing", request_body = TimesForm,
     params(TimesQuery, ("id" = String, Path, description = "The performance's id")),
     responses((status = 200, description = "The rescheduled performance", body = PerformanceBody)),
 )]

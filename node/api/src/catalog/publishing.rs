@@ -132,7 +132,7 @@ async fn create_draft(
 /// Publishes all the drafts with their performances, or none of them. Events that are already published are
 /// unchanged; an event cannot become a draft again.
 #[utoipa::path(
-    post, operation_id = "publish", path = routes::DRAFTS_PUBLICATION.path, tag = "organizing", request_body = PublicationForm,
+    post, operation_id = "publish_drafts", path = routes::DRAFTS_PUBLICATION.path, tag = "organizing", request_body = PublicationForm,
     responses((status = 200, description = "The events, in request order", body = PagedList<EventBody>)),
 )]
 async fn publish_drafts(
@@ -162,7 +162,7 @@ async fn publish_drafts(
 ///
 /// If an operator calls this for another seller's published event, it takes the event down.
 #[utoipa::path(
-    delete, operation_id = "unschedule", path = routes::EVENT_PUBLICATION_DELETE.path, tag = "organizing",
+    delete, operation_id = "unschedule_publication", path = routes::EVENT_PUBLICATION_DELETE.path, tag = "organizing",
     params(("id" = String, Path, description = "The event's id")),
     responses((status = 200, description = "The event", body = EventBody)),
 )]

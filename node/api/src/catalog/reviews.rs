@@ -218,7 +218,7 @@ async fn delete_reply(
 ///
 /// For support. The review no longer counts toward the rating, and its author sees the reason.
 #[utoipa::path(
-    put, operation_id = "hide", path = routes::EVENT_REVIEW_HIDDEN_PUT.path, tag = "reviews", request_body = HideReviewForm,
+    put, operation_id = "hide_review", path = routes::EVENT_REVIEW_HIDDEN_PUT.path, tag = "reviews", request_body = HideReviewForm,
     params(("id" = String, Path, description = "The event's id"), ("number" = u64, Path, description = "The review's number")),
     responses((status = 200, description = "The review", body = ReviewBody)),
 )]
@@ -236,7 +236,7 @@ async fn hide_review(
 
 /// Unhide a review
 #[utoipa::path(
-    delete, operation_id = "show", path = routes::EVENT_REVIEW_HIDDEN_DELETE.path, tag = "reviews",
+    delete, operation_id = "unhide_review", path = routes::EVENT_REVIEW_HIDDEN_DELETE.path, tag = "reviews",
     params(("id" = String, Path, description = "The event's id"), ("number" = u64, Path, description = "The review's number")),
     responses((status = 204, description = "The review is visible")),
 )]

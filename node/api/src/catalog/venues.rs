@@ -312,7 +312,7 @@ async fn read_theater(app: State<App>, id: Id<VenueId>, has: IfNoneMatch) -> Res
 
 /// List a venue's events
 #[utoipa::path(
-    get, operation_id = "events", path = routes::VENUE_EVENTS.path, tag = "catalog",
+    get, operation_id = "list_venue_events", path = routes::VENUE_EVENTS.path, tag = "catalog",
     params(("id" = String, Path, description = "The venue's id"), EventQuery, LocationParams, Pagination),
     responses((status = 200, description = "A page of events, sorted by their next performance at the venue", body = PagedList<EventBody>)),
 )]

@@ -93,7 +93,7 @@ async fn list_killed_seats(
 ///
 /// The request is atomic: it fails if any of the seats is held or booked.
 #[utoipa::path(
-    post, operation_id = "kill", path = routes::PERFORMANCE_KILLS_POST.path, tag = "organizing", request_body = KillSeatsForm,
+    post, operation_id = "kill_seats", path = routes::PERFORMANCE_KILLS_POST.path, tag = "organizing", request_body = KillSeatsForm,
     params(("id" = String, Path, description = "The performance's id")),
     responses((status = 204, description = "The seats are off sale")),
 )]
@@ -110,7 +110,7 @@ async fn kill_seats(
 
 /// Put seats back on sale
 #[utoipa::path(
-    delete, operation_id = "revive", path = routes::PERFORMANCE_KILLS_DELETE.path, tag = "organizing", request_body = ReviveSeatsForm,
+    delete, operation_id = "revive_seats", path = routes::PERFORMANCE_KILLS_DELETE.path, tag = "organizing", request_body = ReviveSeatsForm,
     params(("id" = String, Path, description = "The performance's id")),
     responses((status = 204, description = "The seats are on sale")),
 )]

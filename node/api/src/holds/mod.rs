@@ -122,7 +122,7 @@ struct HoldExtensionBody {
 /// account that placed the hold, to book, extend or release it. One IP address can hold only part of a hall
 /// without paying.
 #[utoipa::path(
-    post, operation_id = "hold", path = routes::PERFORMANCE_HOLDS.path, tag = "selling",
+    post, operation_id = "create_hold", path = routes::PERFORMANCE_HOLDS.path, tag = "selling",
     params(
         ("id" = String, Path, description = "The performance"),
         ("x-queue-pass" = Option<String>, Header, description = "The pass, if the performance has a waiting room"),
@@ -221,7 +221,7 @@ async fn change_hold(
 /// The seats become available immediately. Requires the hold's token in the `X-Hold-Token` header, or the
 /// account that placed the hold.
 #[utoipa::path(
-    delete, operation_id = "release", path = routes::HOLD_DELETE.path, tag = "selling",
+    delete, operation_id = "release_hold", path = routes::HOLD_DELETE.path, tag = "selling",
     params(
         ("id" = String, Path, description = "The hold"),
         ("x-hold-token" = Option<String>, Header, description = "The hold's token"),
@@ -245,7 +245,7 @@ async fn release_hold(
 /// header, or the account that placed the hold. If staff started an exchange, its hold is extended by up to
 /// 24 hours.
 #[utoipa::path(
-    post, operation_id = "extend", path = routes::HOLD_EXTENSION.path, tag = "selling",
+    post, operation_id = "extend_hold", path = routes::HOLD_EXTENSION.path, tag = "selling",
     params(
         ("id" = String, Path, description = "The hold"),
         ("x-hold-token" = Option<String>, Header, description = "The hold's token"),

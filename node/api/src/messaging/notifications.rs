@@ -121,7 +121,7 @@ async fn mark_notifications_read(
 
 /// Get your e-mail preferences
 #[utoipa::path(
-    get, operation_id = "chosen", path = routes::NOTIFICATION_CHOICES.path, tag = "accounts",
+    get, operation_id = "read_email_preferences", path = routes::NOTIFICATION_CHOICES.path, tag = "accounts",
     responses((status = 200, description = "Your e-mail preferences", body = EmailPreferencesBody)),
 )]
 async fn read_email_preferences(
@@ -132,7 +132,7 @@ async fn read_email_preferences(
 
 /// Set your e-mail preferences
 #[utoipa::path(
-    put, operation_id = "choose", path = routes::NOTIFICATION_CHOICES_PUT.path, tag = "accounts",
+    put, operation_id = "set_email_preferences", path = routes::NOTIFICATION_CHOICES_PUT.path, tag = "accounts",
     request_body = EmailPreferencesBody,
     responses((status = 200, description = "Your e-mail preferences", body = EmailPreferencesBody)),
 )]

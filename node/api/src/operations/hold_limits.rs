@@ -39,7 +39,7 @@ constraints!(HoldLimitsForm { places_per_hold: number_range(SEATS_PER_HOLD_RANGE
 /// The change is sent to the leader of every group. An unreachable group keeps its old limits, and the
 /// response gives the reason. Repeat the request when the group is back, unless the settings are replicated.
 #[utoipa::path(
-    put, operation_id = "set", path = routes::CLUSTER_LIMITS.path, tag = "cluster", params(PlanOnlyQuery), request_body = HoldLimitsForm,
+    put, operation_id = "set_hold_limits", path = routes::CLUSTER_LIMITS.path, tag = "cluster", params(PlanOnlyQuery), request_body = HoldLimitsForm,
     responses((status = 200, description = "The groups with their limits", body = LimitsChangeBody)),
 )]
 pub(super) async fn set_hold_limits(

@@ -263,7 +263,7 @@ async fn issue_join_token(
 /// The node gets no new work and hands leadership of its groups to other replicas. It keeps its replicas, so
 /// it can be stopped temporarily, unless the response has the warning `needed-for-quorum`.
 #[utoipa::path(
-    post, operation_id = "drain", path = routes::NODE_DRAIN.path, tag = "cluster",
+    post, operation_id = "drain_node", path = routes::NODE_DRAIN.path, tag = "cluster",
     params(("id" = String, Path, description = "The node's number or name"), PlanOnlyQuery),
     responses((status = 200, description = "The resulting steps and warnings", body = ChangePlanBody)),
 )]
@@ -295,7 +295,7 @@ async fn drain_node(
 ///
 /// The node resumes leadership of its groups once it has caught up.
 #[utoipa::path(
-    post, operation_id = "rejoin", path = routes::NODE_REJOIN.path, tag = "cluster",
+    post, operation_id = "rejoin_node", path = routes::NODE_REJOIN.path, tag = "cluster",
     params(("id" = String, Path, description = "The node's number or name"), PlanOnlyQuery),
     responses((status = 200, description = "The resulting steps and warnings", body = ChangePlanBody)),
 )]

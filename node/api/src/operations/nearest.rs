@@ -120,7 +120,7 @@ impl NearbyNodeBody {
 /// Measures from coordinates, a postal code, or else the client's IP address. Lists only healthy nodes that
 /// serve customers, nearest first.
 #[utoipa::path(
-    get, operation_id = "nearest", path = routes::NEAREST.path, tag = "node", params(NearestQuery),
+    get, operation_id = "find_nearest_node", path = routes::NEAREST.path, tag = "node", params(NearestQuery),
     responses((status = 200, description = "The nearest node and its alternatives", body = NearestNodesBody)),
 )]
 async fn find_nearest_node(

@@ -64,7 +64,7 @@ constraints!(OrderPatch {
 ///
 /// A request with `answers` changes only those, which are validated as at checkout. The link and the codes stay valid.
 #[utoipa::path(
-    patch, operation_id = "patch", path = routes::BOOKING_PATCH.path, tag = "organizing",
+    patch, operation_id = "update_booking", path = routes::BOOKING_PATCH.path, tag = "organizing",
     params(("id" = String, Path, description = "The order")),
     request_body = OrderPatch,
     responses((status = 200, description = "The updated order", body = OrderBody)),

@@ -297,7 +297,7 @@ constraints!(RefundForm {
 /// If the payment is `action_required`, redirect the buyer to its `url`. After a declined payment the hold is
 /// unchanged and can be booked again.
 #[utoipa::path(
-    post, operation_id = "order", path = routes::BOOKINGS.path, tag = "selling",
+    post, operation_id = "book_hold", path = routes::BOOKINGS.path, tag = "selling",
     params(
         ("x-hold-token" = Option<String>, Header, description = "The hold's token"),
         ("prefer" = Option<String>, Header, description = "`wait=SECONDS`: how long to wait for the payment"),
@@ -339,7 +339,7 @@ async fn book_hold(
 ///
 /// Equivalent to placing a hold and booking it. If either step is rejected, nothing changes.
 #[utoipa::path(
-    post, operation_id = "buy", path = routes::EVENT_BOOKINGS.path, tag = "selling",
+    post, operation_id = "hold_and_book", path = routes::EVENT_BOOKINGS.path, tag = "selling",
     params(
         ("id" = String, Path, description = "The event"),
         ("x-queue-pass" = Option<String>, Header, description = "The pass, if the performance has a waiting room"),
@@ -488,7 +488,7 @@ async fn cancel_booking(
 ///
 /// For the event's organizer and support. The tickets stay valid.
 #[utoipa::path(
-    post, operation_id = "refund", path = routes::BOOKING_REFUNDS.path, tag = "organizing",
+    post, operation_id = "refund_booking", path = routes::BOOKING_REFUNDS.path, tag = "organizing",
     params(("id" = String, Path, description = "The order")),
     request_body = RefundForm,
     responses((status = 200, description = "The updated order", body = OrderBody)),

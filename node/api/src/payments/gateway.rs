@@ -445,7 +445,7 @@ pub struct WalletStatusBody {
 /// Registers the domains with the gateway, which offers Apple Pay, Google Pay and Link only on registered
 /// domains.
 #[utoipa::path(
-    post, operation_id = "register", path = routes::PAYMENTS_DOMAINS.path, tag = "cluster", request_body = WalletDomainsForm,
+    post, operation_id = "register_wallet_domains", path = routes::PAYMENTS_DOMAINS.path, tag = "cluster", request_body = WalletDomainsForm,
     responses((status = 200, description = "The status of each domain", body = Vec<WalletDomainBody>)),
 )]
 async fn register_wallet_domains(

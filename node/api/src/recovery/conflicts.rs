@@ -131,7 +131,7 @@ pub(crate) async fn read_conflicts(
 /// halls, performances or cards. This call discards that data, and the version in the venue's new group prevails. If
 /// the box office was permanently removed, its unreplicated sales are written off.
 #[utoipa::path(
-    post, operation_id = "settle", path = routes::VENUE_SETTLEMENT.path, tag = "cluster",
+    post, operation_id = "mark_conflicts_resolved", path = routes::VENUE_SETTLEMENT.path, tag = "cluster",
     params(("id" = String, Path, description = "The venue's number, id or unique name")),
     responses((status = 204, description = "Recorded; the cluster applies it asynchronously")),
 )]
@@ -172,7 +172,7 @@ pub(crate) async fn mark_conflicts_resolved(
 /// A verdict is final unless it fails. If `keep` fails because the seats
 /// were sold to someone else, or the gateway cannot pay a `refund`, you can submit another verdict.
 #[utoipa::path(
-    post, operation_id = "judge", path = routes::ORDER_VERDICT.path, tag = "cluster", request_body = VerdictForm,
+    post, operation_id = "resolve_conflict", path = routes::ORDER_VERDICT.path, tag = "cluster", request_body = VerdictForm,
     params(("id" = String, Path, description = "The order")),
     responses((status = 204, description = "Recorded; the cluster applies it asynchronously")),
 )]

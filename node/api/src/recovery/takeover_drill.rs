@@ -26,7 +26,7 @@ const DEADLINE_MARGIN: Duration = Duration::from_secs(3);
 /// copy. Both simulated sides sell to test buyers, and the conflicts are listed and resolved. The cluster is
 /// not changed, and the box office keeps selling.
 #[utoipa::path(
-    post, operation_id = "drill", path = routes::VENUE_DRILL.path, tag = "cluster",
+    post, operation_id = "run_takeover_drill", path = routes::VENUE_DRILL.path, tag = "cluster",
     params(("id" = String, Path, description = "The venue's number, id or unique name")),
     responses((status = 200, description = "The result of the drill", body = TakeoverDrillBody)),
 )]

@@ -61,7 +61,7 @@ impl IndexStatusBody {
 ///
 /// For operators. Reports the index of the responding node.
 #[utoipa::path(
-    get, operation_id = "standing", path = routes::SEARCH_INDEX.path, tag = "cluster",
+    get, operation_id = "read_search_index_status", path = routes::SEARCH_INDEX.path, tag = "cluster",
     responses((status = 200, description = "The index status", body = IndexStatusBody)),
 )]
 async fn read_index_status(
@@ -77,7 +77,7 @@ async fn read_index_status(
 /// For operators. Rebuilds the responding node's index from its catalog. The existing index serves searches
 /// until the rebuild is done.
 #[utoipa::path(
-    post, operation_id = "rebuild", path = routes::SEARCH_REBUILD.path, tag = "cluster",
+    post, operation_id = "rebuild_search_index", path = routes::SEARCH_REBUILD.path, tag = "cluster",
     responses((status = 202, description = "The rebuild has started", body = IndexStatusBody)),
 )]
 async fn rebuild_index(

@@ -42,6 +42,7 @@ pub(crate) fn router(app: &App) -> Routes {
 /// `jazz near 60601 this weekend under $50`. The response shows how the text was interpreted, and explicit
 /// parameters override the text. Each event appears once, with its best matching performance.
 #[utoipa::path(
+    operation_id = "search_catalog",
     get, path = routes::SEARCH.path, tag = "catalog", params(SearchParams, LocationParams, ConditionParams),
     responses((status = 200, description = "A page of results", body = SearchOutcomeBody)),
 )]
@@ -92,6 +93,7 @@ pub(crate) struct SuggestParams {
 /// Returns up to ten names of events, performers, venues, cities and genres that start with the text,
 /// allowing for typos.
 #[utoipa::path(
+    operation_id = "list_suggestions",
     get, path = routes::SUGGEST.path, tag = "catalog", params(SuggestParams),
     responses((status = 200, description = "The suggestions", body = SuggestionListBody)),
 )]

@@ -113,7 +113,7 @@ struct RecommendationReasonBody {
 /// Followed events, venues and performers come first, at any distance. Next is a varied mix of events that
 /// resemble your bookings, are well rated, start soon or are nearby. Guests get popular events near them.
 #[utoipa::path(
-    get, operation_id = "feed", path = routes::WHATS_NEXT.path, tag = "catalog", params(LocationParams, FeedRequest),
+    get, operation_id = "read_feed", path = routes::WHATS_NEXT.path, tag = "catalog", params(LocationParams, FeedRequest),
     responses((status = 200, description = "The feed", body = FeedBody)),
 )]
 async fn read_feed(

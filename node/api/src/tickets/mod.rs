@@ -111,7 +111,7 @@ struct VerificationKey {
 /// (16), serial (4), start time in Unix milliseconds (6), and an Ed25519 signature (64). The signature covers
 /// `marquee ticket v1`, a zero byte and the preceding fields.
 #[utoipa::path(
-    get, operation_id = "keys", path = routes::TICKET_KEYS.path, tag = "selling",
+    get, operation_id = "list_ticket_keys", path = routes::TICKET_KEYS.path, tag = "selling",
     responses((status = 200, description = "The public keys", body = VerificationKeys)),
 )]
 async fn list_verification_keys(State(app): State<App>, has: IfNoneMatch) -> impl IntoResponse {
@@ -167,7 +167,7 @@ async fn read_ticket(
 ///
 /// Returns the code of a valid ticket as an SVG image. For the ticket's holder.
 #[utoipa::path(
-    get, operation_id = "picture", path = routes::TICKET_QR.path, tag = "selling",
+    get, operation_id = "read_ticket_qr_code", path = routes::TICKET_QR.path, tag = "selling",
     params(
         ("id" = String, Path, description = "The ticket"),
         ("x-order-token" = Option<String>, Header, description = "A guest's order token"),
@@ -221,7 +221,7 @@ async fn download_ticket_pdf(
 /// token) and support. Members who may edit orders can transfer the tickets that the buyer holds. Only the holder
 /// gets the link and the token.
 #[utoipa::path(
-    post, operation_id = "transfer", path = routes::TICKET_TRANSFER_POST.path, tag = "selling",
+    post, operation_id = "transfer_ticket", path = routes::TICKET_TRANSFER_POST.path, tag = "selling",
     params(
         ("id" = String, Path, description = "The ticket"),
         ("x-order-token" = Option<String>, Header, description = "A guest's order token"),
@@ -271,7 +271,7 @@ async fn cancel_transfer(
 /// ticket is added to your account. A guest provides an e-mail address and gets a ticket token in the
 /// response.
 #[utoipa::path(
-    post, operation_id = "accept", path = routes::TICKET_ACCEPTANCE.path, tag = "selling",
+    post, operation_id = "accept_ticket_transfer", path = routes::TICKET_ACCEPTANCE.path, tag = "selling",
     params(("id" = String, Path, description = "The ticket")),
     request_body = AcceptTransferForm,
     responses((status = 200, description = "The updated ticket", body = TicketDetailsBody)),

@@ -40,7 +40,7 @@ constraints!(JoinWaitlistForm { email: email_constraint() });
 /// and more after half an hour if the seat is still available. You leave the waitlist when you buy, when the
 /// performance is over, or through the unsubscribe link in the e-mail.
 #[utoipa::path(
-    post, operation_id = "ask", path = routes::PERFORMANCE_RETURNS_POST.path, tag = "performances",
+    post, operation_id = "subscribe_to_returns", path = routes::PERFORMANCE_RETURNS_POST.path, tag = "performances",
     params(("id" = String, Path, description = "The performance")),
     request_body = JoinWaitlistForm,
     responses((status = 202, description = "You are on the waitlist")),

@@ -177,7 +177,7 @@ async fn list_endpoints(
 /// Standard Webhooks. The response contains the signing secret, which is not shown again. An account can have
 /// up to ten endpoints.
 #[utoipa::path(
-    post, operation_id = "add", path = routes::WEBHOOK_ENDPOINTS_POST.path, tag = "organizing", request_body = EndpointForm,
+    post, operation_id = "create_webhook_endpoint", path = routes::WEBHOOK_ENDPOINTS_POST.path, tag = "organizing", request_body = EndpointForm,
     responses((status = 201, description = "The endpoint with its secret", body = EndpointBody)),
 )]
 async fn create_endpoint(
@@ -253,7 +253,7 @@ async fn delete_endpoint(
 ///
 /// For one day, deliveries are signed with both the old and the new secret.
 #[utoipa::path(
-    post, operation_id = "roll", path = routes::WEBHOOK_SECRET.path, tag = "organizing",
+    post, operation_id = "rotate_webhook_secret", path = routes::WEBHOOK_SECRET.path, tag = "organizing",
     params(("id" = String, Path, description = "The endpoint")),
     responses((status = 200, description = "The endpoint with its new secret", body = EndpointBody)),
 )]
@@ -273,7 +273,7 @@ async fn rotate_secret(
 ///
 /// Sends an event of type `test` without data. The delivery log shows the endpoint's response.
 #[utoipa::path(
-    post, operation_id = "test", path = routes::WEBHOOK_TEST.path, tag = "organizing",
+    post, operation_id = "send_test_webhook", path = routes::WEBHOOK_TEST.path, tag = "organizing",
     params(("id" = String, Path, description = "The endpoint")),
     responses((status = 202, description = "The test is queued")),
 )]
@@ -292,7 +292,7 @@ async fn send_test_event(
 /// Includes the responses to the latest attempts. The log is retained for 30 days, up to the latest 50,000
 /// deliveries.
 #[utoipa::path(
-    get, operation_id = "log", path = routes::WEBHOOK_DELIVERIES.path, tag = "organizing",
+    get, operation_id = "list_webhook_deliveries", path = routes::WEBHOOK_DELIVERIES.path, tag = "organizing",
     params(("id" = String, Path, description = "The endpoint"), Pagination),
     responses((status = 200, description = "The deliveries, newest first", body = PagedList<DeliveryBody>)),
 )]
@@ -316,7 +316,7 @@ async fn list_deliveries(
 ///
 /// Sends the delivery to its endpoint again, with the same id.
 #[utoipa::path(
-    post, operation_id = "replay", path = routes::WEBHOOK_DELIVERY_REPLAY.path, tag = "organizing",
+    post, operation_id = "replay_webhook_delivery", path = routes::WEBHOOK_DELIVERY_REPLAY.path, tag = "organizing",
     params(
         ("id" = String, Path, description = "The endpoint"),
         ("delivery" = String, Path, description = "The delivery's id"),

@@ -59,7 +59,7 @@ fn basic_auth_password(authorization: &str) -> Option<Vec<u8>> {
 /// For payment gateways only. The request must carry the gateway's signature. The response is sent once the
 /// ledger has recorded the whole delivery, so the gateway must retry any delivery that does not get a 204.
 #[utoipa::path(
-    post, operation_id = "deliver", path = routes::WEBHOOK.path, tag = "node",
+    post, operation_id = "receive_payment_webhook", path = routes::WEBHOOK.path, tag = "node",
     params(("gateway" = String, Path, description = "The gateway's name, such as `stripe`")),
     request_body(content = String, description = "The payload, in the gateway's own format"),
     responses((status = 204, description = "The delivery was recorded")),

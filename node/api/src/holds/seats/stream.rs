@@ -46,7 +46,7 @@ pub(crate) struct StreamQuery {
 /// with `Last-Event-ID` resumes from there if the missed changes are still buffered. After a `reset` event
 /// the stream ends; reload the map and reconnect. A node with many open streams sends fewer, larger events.
 #[utoipa::path(
-    get, operation_id = "stream", path = routes::PERFORMANCE_SEATS_STREAM.path, tag = "selling",
+    get, operation_id = "stream_seat_changes", path = routes::PERFORMANCE_SEATS_STREAM.path, tag = "selling",
     params(
         ("id" = String, Path, description = "The performance"),
         ("last-event-id" = Option<u64>, Header, description = "The `seq` of the last event received"),
