@@ -18,7 +18,8 @@ use tokio::sync::OnceCell;
 use crate::accounting::{balances, items, journal, statements};
 use crate::accounts::{export, follows, lists, sessions};
 use crate::catalog::{
-    capacity, events, halls, images, performances, publishing, repetitions, reviews, seating_plans, venues,
+    capacity, events, halls, images, performance_list, performances, publishing, repetitions, reviews,
+    seating_plans, venues,
 };
 use crate::gift_cards::{cards, imports, products};
 use crate::holds::{kills, seats};
@@ -79,6 +80,7 @@ fn api_routes(app: &App) -> Routes {
         .merge(accounts::second_factor::router(app))
         .merge(incoming::router(app))
         .merge(events::router(app))
+        .merge(performance_list::router(app))
         .merge(publishing::router(app))
         .merge(search::router(app))
         .merge(reviews::router(app))

@@ -433,6 +433,7 @@ routes! {
     GET    "/v1/payments/seller-balances"                         FullNode Operator                    Default Small Api  4 Report NoStore Off    => SELLER_BALANCES;
 
     // Performances and their seats.
+    GET    "/v1/performances"                                     Copy     Anyone                      Default Small Api  1 Browse Shared  Off    +ETag => PERFORMANCE_LIST;
     POST   "/v1/performances"                                     HallId   Organizer(EditCatalog)      Default Small Api  1 Never  NoStore Change("performances.create") needs Prepare => PERFORMANCES;
     GET    "/v1/performances/{id}"                                Copy     Anyone                      Default Small Api  1 Never  Shared  Off    +ETag => PERFORMANCE;
     PUT    "/v1/performances/{id}"                                Id       Organizer(EditCatalog)      Default Small Api  1 Never  NoStore Change("performances.update") needs Prepare => PERFORMANCE_PUT;

@@ -17,12 +17,13 @@ use marquee_ledger::{EventId, PerformanceId, VenueId};
 use marquee_search::matching;
 use marquee_services::catalog::CatalogWriter;
 use marquee_services::organizations::branding::single_seller;
+use marquee_services::organizations::storefronts::event_url;
 use marquee_services::problem::{Problem, kinds};
-use marquee_services::reports::params::{invalid_param, non_empty_param};
+use marquee_services::reports::params::{invalid_param, non_empty_param, parse_param};
 use marquee_state::catalog::cache::CatalogIndex;
 use marquee_state::catalog::command::{Action, EVENT_BATCH_MAX, Outcome};
 use marquee_state::catalog::entity::{Event, Performance};
-use marquee_state::catalog::query::{CursorPosition, EventCursor, EventFilter};
+use marquee_state::catalog::query::{CursorPosition, EventCursor, EventFilter, PerformanceFilter};
 use marquee_state::catalog::{CreatedEntity, EventKind};
 use marquee_state::organizations::{Grant, Permission, Resource};
 use marquee_views::catalog::availability::AvailabilityBody;
@@ -69,6 +70,8 @@ pub(crate) fn router(app: &App) -> Routes {
 pub(crate) struct EventBody {
     /// Unique id of the event.
     id: String,
+    /// URL of the event's page in the shop.
+    url: String,
     /// The event's editable fields.
     #[serde(flatten)]
     fields: EventForm,
@@ -141,10 +144,20 @@ pub(crate) struct EventQuery {
     to: Option<String>,
 }
 
+/// The venue filter of the event lists whose path names no venue.
+#[derive(Debug, Deserialize, utoipa::IntoParams)]
+#[into_params(parameter_in = Query)]
+struct VenueFilter {
+    /// Only events with a performance at this venue.
+    venue_id: Option<String>,
+}
+
 /// Filters for a list of performances.
 #[derive(Debug, Deserialize, utoipa::IntoParams)]
 #[into_params(parameter_in = Query)]
 pub(crate) struct PerformanceListQuery {
+    /// Only performances at this venue.
+    venue_id: Option<String>,
     /// Earliest start, as a date in the venue's time zone or a timestamp.
     from: Option<String>,
     /// Latest start, as a date (inclusive) or a timestamp.
@@ -177,6 +190,7 @@ impl EventBody {
     fn new(app: &App, index: &CatalogIndex, event: &Event, next: Option<&Performance>, now_ms: u64) -> Self {
         Self {
             id: event.id.to_string(),
+            url: event_url(&app.replica, &app.shop_url(), event),
             fields: EventForm::from_event(event),
             visitor_note: None,
             ticket_policy: Some(index.ticket_policy(event.id))
@@ -270,8 +284,7 @@ pub(crate) fn list_events(
     venue: Option<VenueId>,
     page: &Pagination,
 ) -> Result<PagedList<EventBody>, Problem> {
-    let asked = non_empty_param(&query.kind).map(str::parse::<EventKind>).transpose();
-    let asked = asked.map_err(|unknown| invalid_param("kind", &unknown.to_string()))?;
+    let asked = parse_param::<EventKind>("kind", &query.kind)?;
     if let (Some(kind), Some(asked)) = (kind, asked)
         && kind != asked
     {
@@ -320,10 +333,10 @@ impl From<EventCursor> for EventListCursor {
 /// List events
 ///
 /// Sorted by the next matching performance. Events without an upcoming performance come last, unless you
-/// filter by location or time. A single-seller installation lists only that seller's events, and past ones only with `from`.
+/// filter by venue, location or time. A single-seller installation lists only that seller's events, and past ones only with `from`.
 #[utoipa::path(
     operation_id = "list_events",
-    get, path = routes::EVENTS.path, tag = "catalog", params(EventQuery, LocationParams, Pagination),
+    get, path = routes::EVENTS.path, tag = "catalog", params(EventQuery, VenueFilter, LocationParams, Pagination),
     responses((status = 200, description = "A page of events", body = PagedList<EventBody>)),
 )]
 async fn list_all_events(
@@ -332,14 +345,16 @@ async fn list_all_events(
     uri: Uri,
     client: HeaderMap,
     Query(query): Query<EventQuery>,
+    Query(filter): Query<VenueFilter>,
     page: Pagination,
 ) -> Result<Response, Problem> {
-    lists.get_or_build(&app, &uri, &client, || list_events(&app, &query, None, None, &page)).await
+    let venue = parse_param::<VenueId>("venue_id", &filter.venue_id)?;
+    lists.get_or_build(&app, &uri, &client, || list_events(&app, &query, None, venue, &page)).await
 }
 
 /// List movies
 #[utoipa::path(
-    get, path = routes::MOVIES.path, tag = "catalog", params(EventQuery, LocationParams, Pagination),
+    get, path = routes::MOVIES.path, tag = "catalog", params(EventQuery, VenueFilter, LocationParams, Pagination),
     responses((status = 200, description = "A page of movies", body = PagedList<EventBody>)),
 )]
 async fn list_movies(
@@ -348,10 +363,12 @@ async fn list_movies(
     uri: Uri,
     client: HeaderMap,
     Query(query): Query<EventQuery>,
+    Query(filter): Query<VenueFilter>,
     page: Pagination,
 ) -> Result<Response, Problem> {
+    let venue = parse_param::<VenueId>("venue_id", &filter.venue_id)?;
     lists
-        .get_or_build(&app, &uri, &client, || list_events(&app, &query, Some(EventKind::Movie), None, &page))
+        .get_or_build(&app, &uri, &client, || list_events(&app, &query, Some(EventKind::Movie), venue, &page))
         .await
 }
 
@@ -440,14 +457,18 @@ async fn list_event_performances(
 ) -> Result<Response, Problem> {
     EventBody::load_visible(&app, id, None, own)?;
     let after = page.decode_cursor::<(u64, PerformanceId)>()?;
-    let from = parse_time_param("from", &query.from)?;
-    let to = parse_time_param("to", &query.to)?;
+    let filter = PerformanceFilter {
+        event: Some(id),
+        venue: parse_param("venue_id", &query.venue_id)?,
+        seller: None,
+        from: parse_time_param("from", &query.from)?,
+        to: parse_time_param("to", &query.to)?,
+    };
     let wants_planned = query.include_drafts == Some(true);
     let with_planned = wants_planned && may_view(&app, id, request);
     // A cache must not give a member the list that a guest got.
     let own = DraftAccess(own.0 || wants_planned);
-    let found =
-        app.replica.catalog_cache().read().performance_page(id, (from, to), after, page.limit, with_planned);
+    let found = app.replica.catalog_cache().read().performance_page(filter, after, page.limit, with_planned);
     let items = PerformanceBody::from_performances(&app, &found.items);
     unversioned_response(&has, &PagedList::new(items, found.next)).map(|answer| own.prevent_caching(answer))
 }

@@ -7,6 +7,7 @@ pub(crate) mod events;
 pub(crate) mod halls;
 pub(crate) mod images;
 pub(crate) mod organizer_access;
+pub(crate) mod performance_list;
 pub(crate) mod performances;
 pub mod publishing;
 pub(crate) mod repetitions;

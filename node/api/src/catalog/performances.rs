@@ -25,6 +25,7 @@ use marquee_ledger::pricing::{MAX_RULES, SaleKind};
 use marquee_ledger::{EventId, HallId, PerformanceId, RequestKey};
 use marquee_services::catalog::{CatalogWriter, REASON_CHARS_MAX, strict_times};
 use marquee_services::organizations::payouts::payment_blocks::is_payment_blocked;
+use marquee_services::organizations::storefronts::performance_url;
 use marquee_services::problem::{Problem, kinds};
 use marquee_state::catalog::cache::CatalogIndex;
 use marquee_state::catalog::command::{Action, CreatedEntity, Outcome, PerformanceOffer, Refusal};
@@ -81,6 +82,8 @@ constraints!(TimesForm {
 pub(crate) struct PerformanceBody {
     /// Unique id of the performance.
     id: String,
+    /// URL of the shop's page that sells the performance.
+    url: String,
     /// The event.
     event: EventReference,
     /// The venue.
@@ -337,7 +340,7 @@ impl PerformanceBody {
         let bodies = performances.iter().filter_map(|performance| {
             let availability = app.replica.public_availability(performance, now_ms);
             let availability = AvailabilityBody::new(&availability, performance.sale.currency);
-            let mut body = Self::new(&index, performance, availability, now_ms, with_hidden)?;
+            let mut body = Self::new(app, &index, performance, availability, now_ms, with_hidden)?;
             body.online_payment_blocked |= app.selling.options_without_gateway(performance.id).is_some();
             Some(body)
         });
@@ -364,6 +367,7 @@ impl PerformanceBody {
     /// Builds the response body. Returns `None` if the event, venue or hall is missing from the catalog,
     /// which means that the performance is being deleted too.
     fn new(
+        app: &App,
         index: &CatalogIndex,
         performance: &Performance,
         availability: AvailabilityBody,
@@ -394,6 +398,7 @@ impl PerformanceBody {
         let all_in_prices = prices.iter().map(all_in).collect();
         Some(Self {
             id: performance.id.to_string(),
+            url: performance_url(&app.replica, &app.shop_url(), event, performance.id),
             event: EventReference {
                 id: event.id.to_string(),
                 title: event.facts.title.clone(),

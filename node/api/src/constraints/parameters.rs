@@ -38,6 +38,8 @@ pub(super) fn parameter_constraint(path: &str, name: &str) -> Option<Value> {
     let is = |route: &marquee_http::routing::Route| route.path == path;
     let is_search = is(&routes::SEARCH);
     let is_orders = is(&routes::ORGANIZATION_ORDERS);
+    let is_catalog_list = is(&routes::PERFORMANCE_LIST)
+        || [routes::EVENTS.path, routes::MOVIES.path].iter().any(|list| path.starts_with(list));
     Some(match name {
         _ if is(&routes::IMPORTS) => return None,
         "id" => return path_id_constraint(path),
@@ -62,7 +64,8 @@ pub(super) fn parameter_constraint(path: &str, name: &str) -> Option<Value> {
         "performance_id" if is(&routes::OFFICE_BOOKINGS) => performance_list(""),
         "performances" if path.contains("/door/") => performance_list(r"(\.[A-Za-z0-9._-]*)?"),
         "performance_id" if path.starts_with("/v1/offices/") => prefixed_id(PerformanceId::PREFIX),
-        "venue_id" if path.contains("/promo-codes/") => prefixed_id(VenueId::PREFIX),
+        "venue_id" if is_catalog_list || path.contains("/promo-codes/") => prefixed_id(VenueId::PREFIX),
+        "event_id" if is_catalog_list => prefixed_id(EventId::PREFIX),
         "q" if is_orders => json!({"maxLength": seller_list::SEARCH_CHARS_MAX}),
         "event_id" if is_orders || is(&routes::CUSTOMERS) || is(&routes::PEOPLE) => {
             prefixed_id(EventId::PREFIX)

@@ -2,7 +2,7 @@
 //! resolve them.
 
 use marquee_cluster::replica::Replica;
-use marquee_ledger::{OrganizationId, VenueId};
+use marquee_ledger::{OrganizationId, PerformanceId, VenueId};
 use marquee_state::catalog::cache::CatalogIndex;
 use marquee_state::catalog::entity::Event;
 
@@ -107,6 +107,13 @@ pub fn event_url(replica: &Replica, base_url: &str, event: &Event) -> String {
     let own_url = url_of_seller(replica, OrganizationId::from_owner(event.stamp.owner), base_url);
     let path = event_path(&replica.catalog_cache().read(), event);
     format!("{}{path}", own_url.as_deref().unwrap_or(base_url))
+}
+
+/// Returns the URL of the page that sells one of `event`'s performances. It is on the seller's own host, if there is one.
+#[must_use]
+pub fn performance_url(replica: &Replica, base_url: &str, event: &Event, id: PerformanceId) -> String {
+    let own_url = url_of_seller(replica, OrganizationId::from_owner(event.stamp.owner), base_url);
+    format!("{}/performances/{id}", own_url.as_deref().unwrap_or(base_url))
 }
 
 /// Returns the URL path of a seller's program, such as `/s/riverside-players`. The page exists if

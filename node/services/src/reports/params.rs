@@ -1,6 +1,8 @@
 //! The query parameters that reports and lists share.
 
+use std::fmt::Display;
 use std::ops::Range;
+use std::str::FromStr;
 
 use jiff::ToSpan;
 use jiff::civil::Date;
@@ -66,6 +68,18 @@ pub fn parse_date_param(parameter: &str, text: &Option<String>) -> Result<Option
 #[must_use]
 pub fn non_empty_param(parameter: &Option<String>) -> Option<&str> {
     parameter.as_deref().map(str::trim).filter(|text| !text.is_empty())
+}
+
+/// Parses an optional parameter, such as an id. A blank value counts as absent.
+///
+/// # Errors
+/// `invalid-query`, with the parameter's name and the parser's message.
+pub fn parse_param<T: FromStr<Err: Display>>(
+    parameter: &str,
+    text: &Option<String>,
+) -> Result<Option<T>, Problem> {
+    let parsed = non_empty_param(text).map(str::parse::<T>).transpose();
+    parsed.map_err(|error| invalid_param(parameter, &error.to_string()))
 }
 
 /// Returns the `invalid-query` problem for a parameter.

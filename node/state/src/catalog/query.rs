@@ -10,6 +10,7 @@ use std::sync::Arc;
 
 use jiff::Timestamp;
 use jiff::civil::Date;
+use jiff::tz::TimeZone;
 use marquee_ledger::catalog::terms::PerformanceStatus;
 use marquee_ledger::{EventId, OrganizationId, PerformanceId, VenueId};
 use marquee_search::matching::{Document, Query};
@@ -36,6 +37,21 @@ pub struct EventFilter {
     /// Only events with a performance from this time on.
     pub from: Option<TimeBound>,
     /// Only events with a performance up to this time.
+    pub to: Option<TimeBound>,
+}
+
+/// The filter for a list of performances.
+#[derive(Debug, Clone, Copy, Default)]
+pub struct PerformanceFilter {
+    /// Only performances of this event.
+    pub event: Option<EventId>,
+    /// Only performances at this venue.
+    pub venue: Option<VenueId>,
+    /// Only performances of this organization's events.
+    pub seller: Option<OrganizationId>,
+    /// The earliest start.
+    pub from: Option<TimeBound>,
+    /// The latest start.
     pub to: Option<TimeBound>,
 }
 
@@ -213,26 +229,75 @@ impl CatalogIndex {
         after: Option<(u64, PerformanceId)>,
         limit: usize,
     ) -> Page<Arc<Performance>, (u64, PerformanceId)> {
-        self.performance_page(event, (from, to), after, limit, false)
+        let filter = PerformanceFilter { event: Some(event), from, to, ..PerformanceFilter::default() };
+        self.performance_page(filter, after, limit, false)
     }
 
-    /// Like [`performances`](Self::performances), but can include planned ones, which only their seller may see.
+    /// Like [`performances`](Self::performances), but can include planned ones, which only their seller may see. The
+    /// filter must name an event that the caller may see.
     #[must_use]
     pub fn performance_page(
         &self,
-        event: EventId,
-        (from, to): (Option<TimeBound>, Option<TimeBound>),
+        filter: PerformanceFilter,
         after: Option<(u64, PerformanceId)>,
         limit: usize,
         with_planned: bool,
     ) -> Page<Arc<Performance>, (u64, PerformanceId)> {
-        let from_ms = from.map_or(0, TimeBound::earliest_ms).max(after.map_or(0, |(start, _id)| start));
+        let visible = self
+            .scan_performances(filter, after)
+            .filter(|performance| with_planned || !performance.schedule.is_planned());
+        self.paginate_performances(visible, filter, after, limit)
+    }
+
+    /// Returns a page of the published performances of listed events by start time, including canceled ones. Without
+    /// `from`, the list has those that are upcoming or still on sale.
+    #[must_use]
+    pub fn listed_performances(
+        &self,
+        filter: PerformanceFilter,
+        after: Option<(u64, PerformanceId)>,
+        now_ms: u64,
+        limit: usize,
+    ) -> Page<Arc<Performance>, (u64, PerformanceId)> {
+        let mut started = Vec::new();
+        if filter.from.is_none() {
+            let scope = filter.venue.map(LateSaleScope::Venue).or(filter.event.map(LateSaleScope::Event));
+            started = self.started_on_sale(scope.unwrap_or(LateSaleScope::All), now_ms);
+        }
+        let from = filter.from.or(Some(TimeBound::Instant(now_ms)));
+        let later = self.scan_performances(PerformanceFilter { from, ..filter }, after);
+        let listed = started.into_iter().chain(later).filter(|performance| {
+            self.is_published(performance) && self.listed_event(performance.event).is_some()
+        });
+        self.paginate_performances(listed, filter, after, limit)
+    }
+
+    /// Iterates over a superset of the filter's performances, starting at the cursor.
+    fn scan_performances(
+        &self,
+        filter: PerformanceFilter,
+        after: Option<(u64, PerformanceId)>,
+    ) -> impl Iterator<Item = &Arc<Performance>> {
+        let zones: Vec<&TimeZone> = match filter.venue {
+            Some(venue) => self.venues.get(&venue).map(|known| &known.zone).into_iter().collect(),
+            None => self.time_zones.values().collect(),
+        };
+        let first = (filter.from.map_or(0, |from| from.earliest_in(&zones)), PerformanceId(0));
+        let last = (filter.to.map_or(u64::MAX, |to| to.latest_in(&zones)), PerformanceId(0));
+        self.schedule_span(filter, after.map_or(first, |after| after.max(first)), last)
+    }
+
+    /// Returns the first `limit` of the sorted `candidates` that follow the cursor and match the filter.
+    fn paginate_performances<'a>(
+        &self,
+        candidates: impl Iterator<Item = &'a Arc<Performance>>,
+        filter: PerformanceFilter,
+        after: Option<(u64, PerformanceId)>,
+        limit: usize,
+    ) -> Page<Arc<Performance>, (u64, PerformanceId)> {
         let mut items: Vec<Arc<Performance>> = Vec::new();
-        for performance in self.event_schedule(event, from_ms..to.map_or(u64::MAX, TimeBound::latest_ms)) {
-            if Some(position(performance)) <= after
-                || (performance.schedule.is_planned() && !with_planned)
-                || !self.starts_between(performance, from, to)
-            {
+        for performance in candidates {
+            if Some(position(performance)) <= after || !self.is_in_filter(performance, filter) {
                 continue;
             }
             if items.len() == limit {
@@ -242,6 +307,14 @@ impl CatalogIndex {
             items.push(Arc::clone(performance));
         }
         Page { items, next: None }
+    }
+
+    fn is_in_filter(&self, performance: &Performance, filter: PerformanceFilter) -> bool {
+        let owner = || self.event_or_draft(performance.event).map(|event| event.stamp.owner);
+        filter.event.is_none_or(|event| performance.event == event)
+            && filter.venue.is_none_or(|venue| performance.venue == venue)
+            && filter.seller.is_none_or(|seller| owner() == Some(seller.owner()))
+            && self.starts_between(performance, filter.from, filter.to)
     }
 
     /// Returns a page of venues, ordered by distance if the filter has a known postal code, and otherwise by
@@ -365,7 +438,7 @@ impl TimeBound {
     fn earliest_ms(self) -> u64 {
         match self {
             Self::Instant(ms) => ms,
-            Self::Day(day) => utc_midnight_ms(day).saturating_sub(ZONE_OFFSET_MAX_MS),
+            Self::Day(day) => midnight_ms(day, &TimeZone::UTC).saturating_sub(ZONE_OFFSET_MAX_MS),
         }
     }
 
@@ -373,8 +446,21 @@ impl TimeBound {
     fn latest_ms(self) -> u64 {
         match self {
             Self::Instant(ms) => ms,
-            Self::Day(day) => utc_midnight_ms(day).saturating_add(DAY_MS + ZONE_OFFSET_MAX_MS),
+            Self::Day(day) => midnight_ms(day, &TimeZone::UTC).saturating_add(DAY_MS + ZONE_OFFSET_MAX_MS),
         }
+    }
+
+    // A lower bound on this moment across these time zones.
+    fn earliest_in(self, zones: &[&TimeZone]) -> u64 {
+        let Self::Day(day) = self else { return self.earliest_ms() };
+        zones.iter().map(|zone| midnight_ms(day, zone)).min().unwrap_or(0)
+    }
+
+    // An upper bound on this moment across these time zones.
+    fn latest_in(self, zones: &[&TimeZone]) -> u64 {
+        let Self::Day(day) = self else { return self.latest_ms() };
+        let Ok(next) = day.tomorrow() else { return u64::MAX };
+        zones.iter().map(|zone| midnight_ms(next, zone)).max().unwrap_or(0)
     }
 }
 
@@ -383,9 +469,11 @@ const fn position(performance: &Performance) -> (u64, PerformanceId) {
     (performance.schedule.starts_at_ms, performance.id)
 }
 
-fn utc_midnight_ms(day: Date) -> u64 {
-    let midnight = jiff::tz::TimeZone::UTC.to_timestamp(day.at(0, 0, 0, 0));
-    midnight.ok().and_then(|at| u64::try_from(at.as_millisecond()).ok()).unwrap_or(0)
+/// Returns the start of a day in Unix milliseconds. It saturates for days before 1970 or beyond the last timestamp.
+fn midnight_ms(day: Date, zone: &TimeZone) -> u64 {
+    let out_of_range = if day.year() < 0 { 0 } else { u64::MAX };
+    let midnight = zone.to_timestamp(day.at(0, 0, 0, 0));
+    midnight.map_or(out_of_range, |at| u64::try_from(at.as_millisecond()).unwrap_or(0))
 }
 
 /// The state of one event list query.

@@ -190,7 +190,11 @@ async fn planned_performances_are_hidden_until_the_reviewed_week_is_published() 
         if is_published {
             expect_redirect(&cinema.publish(&cinema.page(WEEK).await).await);
         }
-        for path in [format!("/events/{}", show.event), format!("/v1/events/{}/performances", show.event)] {
+        for path in [
+            format!("/events/{}", show.event),
+            format!("/v1/events/{}/performances", show.event),
+            format!("/v1/performances?event_id={}", show.event),
+        ] {
             assert_eq!(
                 body_text(&cinema.page(&path).await).contains(&id.to_string()),
                 is_published,

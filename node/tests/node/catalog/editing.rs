@@ -193,6 +193,39 @@ async fn published_catalog_is_publicly_readable() {
 }
 
 #[tokio::test]
+async fn a_website_lists_a_venues_week_in_one_request() {
+    let house = TestNode::start().await;
+    let host = CatalogClient::organizer(&house, 1);
+    let made = host.create_fixture().await;
+    let other_venue = host.create("/v1/venues", venue_body("Paramount", "Oakland", "94612")).await;
+    let other_hall = host.create(&format!("/v1/venues/{other_venue}/halls"), hall_body()).await;
+    let on_tour = host.create("/v1/performances", performance_body(&made.event, &other_hall)).await;
+    host.create("/v1/events", event_body("Macbeth", "theatre")).await;
+
+    let guest = CatalogClient::guest(&house);
+    let week = format!("/v1/performances?venue_id={}&from=2099-06-01&to=2099-06-07", made.venue);
+    let listed = guest.get(&week).await.json();
+    let single = guest.get(&format!("/v1/performances/{}", made.performance)).await.json();
+    assert_eq!(listed, json!({"items": [single], "next": null}));
+    assert_eq!(single["url"], format!("{}/performances/{}", house.app.shop_url(), made.performance));
+    let event = guest.get(&format!("/v1/events/{}", made.event)).await.json();
+    let page = event["url"].as_str().unwrap().strip_prefix(&house.app.shop_url()).unwrap();
+    assert_eq!(guest.get(page).await.status, 200, "{page}");
+
+    for (path, expected) in [
+        (format!("/v1/performances?event_id={}&", made.event), &on_tour),
+        (format!("/v1/events/{}/performances?", made.event), &on_tour),
+        ("/v1/events?".to_owned(), &made.event),
+    ] {
+        let list = guest.get(&format!("{path}venue_id={other_venue}")).await.json();
+        let ids: Vec<_> = list["items"].as_array().unwrap().iter().map(|item| item["id"].clone()).collect();
+        assert_eq!(ids, [json!(expected)], "{path}");
+        guest.get(&format!("{path}venue_id=paramount")).await.assert_problem(400, "invalid-query");
+    }
+    house.close().await;
+}
+
+#[tokio::test]
 async fn movies_are_events_of_kind_movie() {
     let house = TestNode::start().await;
     let host = CatalogClient::organizer(&house, 1);

@@ -378,7 +378,7 @@ async fn a_suspended_seller_leaves_the_listings_and_reaches_nobody() {
             seller.ok("GET", &format!("events/{draft}"), Value::Null).await["draft"].is_null(),
             is_active
         );
-        for path in ["/", "/v1/events"] {
+        for path in ["/", "/v1/events", "/v1/performances"] {
             assert_eq!(is_listed(&show, path, &event).await, is_active, "{path} while {status}");
         }
         assert_eq!(is_listed(&show, "/sitemap-0.xml", &path_of_event(&show, show.event)).await, is_active);
@@ -426,6 +426,7 @@ async fn a_takedown_lasts_until_an_operator_ends_it() {
         assert_eq!(show.house.get(&path).await.status, 404, "{path}");
     }
     assert!(!is_listed(&show, "/v1/events", &event).await);
+    assert!(!is_listed(&show, "/v1/performances", &event).await);
     show.book(&held, "card_ok").await.assert_problem(409, "sales-suspended");
     let own = signed_in_browser(&show.house, ORGANIZER, &[Role::Organizer]).get(&page).await;
     assert!(body_text(&own).contains("The operator has taken this event down"));

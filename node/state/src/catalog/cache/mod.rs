@@ -243,6 +243,8 @@ pub struct CatalogIndex {
     seat_map_uses: BTreeMap<(EventId, HallId, u32), usize>,
     owner_venues: BTreeSet<(AccountId, VenueId)>,
     numbered_venues: BTreeSet<(u32, VenueId)>,
+    /// Every time zone that a venue has or had, by name. It narrows the scan for a local date.
+    pub(super) time_zones: BTreeMap<String, TimeZone>,
     /// Performances by the start of their sale, except those that were on sale from their creation.
     by_sale_start: Timelines<()>,
     late_sales: late_sales::LateSales,
@@ -625,6 +627,7 @@ impl CatalogIndex {
         self.insert_external_key(EntityKind::Venue, &venue.stamp, venue.id.0);
         self.numbered_venues.insert((venue.id.partition(), venue.id));
         self.owner_venues.insert((venue.stamp.owner, venue.id));
+        self.time_zones.insert(facts.time_zone.clone(), known.zone.clone());
         self.venues.insert(venue.id, known);
     }
 

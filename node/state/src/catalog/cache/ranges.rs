@@ -11,6 +11,7 @@ use marquee_ledger::{AccountId, EventId, HallId, OrganizationId, PerformanceId, 
 
 use super::{CatalogIndex, EventScope};
 use crate::catalog::entity::{Event, Performance, Venue};
+use crate::catalog::query::PerformanceFilter;
 
 impl CatalogIndex {
     /// Iterates over all performances that start in the range, including those of drafts.
@@ -45,6 +46,26 @@ impl CatalogIndex {
         self.by_seller
             .between(organization.owner(), starts_ms)
             .filter_map(|(_, id)| self.performances.get(&id))
+    }
+
+    /// Iterates from `first` to `last`, inclusive, over the narrowest index for the filter's event, venue and seller.
+    /// The caller must check the seller.
+    pub(in crate::catalog) fn schedule_span(
+        &self,
+        filter: PerformanceFilter,
+        first: (u64, PerformanceId),
+        last: (u64, PerformanceId),
+    ) -> impl Iterator<Item = &Arc<Performance>> {
+        let entries: Box<dyn Iterator<Item = (u64, PerformanceId)> + '_> =
+            match (filter.event, filter.venue, filter.seller) {
+                _ if first > last => Box::new(std::iter::empty()),
+                (Some(event), Some(venue), _) => Box::new(self.by_run.span((event, venue), first, last)),
+                (Some(event), None, _) => Box::new(self.by_event.span(event, first, last)),
+                (None, Some(venue), _) => Box::new(self.by_venue.span(venue, first, last)),
+                (None, None, Some(seller)) => Box::new(self.by_seller.span(seller.owner(), first, last)),
+                (None, None, None) => Box::new(self.by_start.span((), first, last)),
+            };
+        entries.filter_map(|(_, id)| self.performances.get(&id))
     }
 
     /// Iterates over an organization's events and drafts in creation order.

@@ -1,5 +1,6 @@
 //! Tests of catalog commands and queries, using a mock ledger.
 
+mod performance_lists;
 mod terms;
 mod venue_updates;
 
