@@ -146,7 +146,7 @@ routes! {
 
     // Box offices: tills, doors and allotments.
     GET    "/v1/offices"                                          Anywhere SignedIn                    Default Small Api  1 Never  NoStore Off    +AnyKey => OFFICES;
-    GET    "/v1/local-offices"                                    Anywhere Anyone                      Default Small Api  1 Never  NoStore Off    => LOCAL_OFFICES;
+    GET    "/v1/local-offices"                                    Anywhere Anyone                      Default Small Api  1 Never  NoStore Off    +OwnOrigin => LOCAL_OFFICES;
     GET    "/v1/venues/{id}/box-office-node"                      FullNode Organizer(ManageBoxOffice)  Default Small Api  1 Never  NoStore Off    => BOX_OFFICE_NODE;
     PUT    "/v1/venues/{id}/box-office-node"                      FullNode Organizer(ManageBoxOffice)  Default Small Api  1 Never  NoStore Change("venues.box-office-node.update") needs ServeBuyers => BOX_OFFICE_NODE_PUT;
     GET    "/v1/offices/{id}"                                     Id       Staff(ManageBoxOffice)      Default Small Api  1 Never  NoStore Off    => OFFICE;
@@ -504,7 +504,7 @@ routes! {
     GET    "/v1/performances/{id}/seats"                          Id       Anyone                      Default Small Api  1 Never  Shared  Off    +ETag +SellerHost => PERFORMANCE_SEATS;
     GET    "/v1/performances/{id}/seats/geometry"                 Copy     Anyone                      Default Small Api  1 Never  Shared  Off    +ETag +SellerHost => PERFORMANCE_SEATS_GEOMETRY;
     GET    "/v1/performances/{id}/seats/status"                   Id       Anyone                      Default Small Api  1 Never  Shared  Off    +ETag +SellerHost => PERFORMANCE_SEATS_STATUS;
-    GET    "/v1/performances/{id}/promo-codes/{code}"             Id       Anyone                      Default Small Api  1 Never  NoStore Off    => PERFORMANCE_PROMO_CODE;
+    GET    "/v1/performances/{id}/promo-codes/{code}"             Id       Anyone                      Default Small Api  1 Never  NoStore Off    +OwnOrigin => PERFORMANCE_PROMO_CODE;
     GET    "/v1/performances/{id}/seats/stream"                   Id       Anyone                      Default Small Api  1 Never  NoStore Off    +SellerHost => PERFORMANCE_SEATS_STREAM;
     POST   "/v1/performances/{id}/holds"                          Id       Anyone                      Default Small Api  1 Hold   NoStore Off    +SellerHost => PERFORMANCE_HOLDS;
 

@@ -3,6 +3,7 @@
 mod confined_relay;
 pub(crate) mod dispatch;
 pub mod group_servers;
+mod public_reads;
 mod redirect_reads;
 pub(crate) mod request_pipeline;
 pub mod request_secrets;

@@ -40,7 +40,7 @@ use crate::pipeline::dispatch::dispatch;
 use crate::pipeline::group_servers::{GroupServer, GroupServers};
 use crate::pipeline::seller_hosts::{HostGuard, SELLER_HOST_HEADER};
 use crate::pipeline::trace_headers::X_REQUEST_ID;
-use crate::pipeline::{siblings, trace_headers};
+use crate::pipeline::{public_reads, siblings, trace_headers};
 use crate::responses::compression::{AcceptedEncodings, compress_response};
 use crate::responses::download_compression::{compress_download, is_streamed_csv};
 use crate::routing::{self, AccessRule, Caching, Route, RouteKind};
@@ -120,6 +120,7 @@ async fn handle_request(front: &GroupServer, servers: &Arc<GroupServers>, mut re
     let host_guard = HostGuard::for_request(app, &request);
     let is_image = route.is_some_and(|route| route.policy().kind == RouteKind::Image);
     let origin = app.siblings.allowed_origin(app, request.headers()).filter(|_origin| !is_image);
+    let is_public_preflight = public_reads::is_preflight(&request);
     let encodings = AcceptedEncodings::from_headers(request.headers());
     let started = Instant::now();
     let span = tracing::debug_span!(
@@ -145,6 +146,7 @@ async fn handle_request(front: &GroupServer, servers: &Arc<GroupServers>, mut re
         let writer = is_write.then(|| routing::claimed_account(app, request.headers())).flatten();
         let mut response = match preflight {
             Some(response) => response,
+            None if is_public_preflight => public_reads::preflight_response(),
             None => run_handler(front, servers, route, host_guard.as_ref(), request).await,
         };
         // The handler may have run on another node. A forged token only costs its account a cache miss.
@@ -189,6 +191,8 @@ async fn handle_request(front: &GroupServer, servers: &Arc<GroupServers>, mut re
     }
     if let Some(origin) = origin {
         siblings::add_cors_headers(response.headers_mut(), origin);
+    } else if is_public_preflight || route.is_some_and(public_reads::allows_any_origin) {
+        public_reads::add_cors_headers(response.headers_mut());
     }
     response
 }

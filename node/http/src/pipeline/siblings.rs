@@ -2,7 +2,8 @@
 //!
 //! A web page keeps working when the node that served it fails: its scripts then make cross-origin requests
 //! to another node. A node's content security policy therefore allows connections to its siblings, and every
-//! node accepts CORS requests with credentials from its siblings' origins and the shop's. No other origin is allowed.
+//! node accepts CORS requests with credentials from its siblings' origins and the shop's. Other origins get only
+//! the API's public reads, without credentials.
 //!
 //! The origins change rarely, so they are cached and recomputed when the cluster's node list changes.
 
@@ -26,9 +27,10 @@ const ALLOWED_HEADERS: HeaderValue = HeaderValue::from_static(
     "content-type, idempotency-key, if-match, marquee-otp, prefer, x-csrf-token, x-hold-token, x-order-token, x-ticket-token",
 );
 const ALLOWED_METHODS: HeaderValue = HeaderValue::from_static("GET, HEAD, POST, PUT, PATCH, DELETE");
-const EXPOSED_HEADERS: HeaderValue = HeaderValue::from_static("etag, location, retry-after, x-request-id");
+pub(super) const EXPOSED_HEADERS: HeaderValue =
+    HeaderValue::from_static("etag, location, retry-after, x-request-id");
 /// How long a browser may cache a preflight response.
-const PREFLIGHT_MAX_AGE: HeaderValue = HeaderValue::from_static("600");
+pub(super) const PREFLIGHT_MAX_AGE: HeaderValue = HeaderValue::from_static("600");
 
 /// The origins of the other nodes, and the content security policy that allows them.
 pub struct PeerOrigins {
@@ -93,7 +95,7 @@ impl PeerOrigins {
         let value = headers.get(header::ORIGIN)?;
         let origin = value.to_str().ok()?;
         let siblings = self.snapshot(&app.geo).origins;
-        // Without siblings, no page sends cross-origin requests, and responses lack `Vary: origin`.
+        // Without siblings, none of the cluster's pages sends cross-origin requests, and responses lack `Vary: origin`.
         let is_allowed = siblings.contains(origin) || (!siblings.is_empty() && is_shop_origin(app, origin));
         is_allowed.then(|| value.clone())
     }

@@ -102,6 +102,9 @@ pub enum RouteFlag {
     /// A seller's own host serves the route, if its `{id}` is the seller's. The seller can read the request and act as
     /// the buyer, so the route must not take a password, change an account or show data of other sellers.
     SellerHost,
+    /// Scripts of other sites cannot read the response, although the route is a public API read. They could otherwise
+    /// use their visitors' IP addresses to guess codes, or to look into a venue's network.
+    OwnOrigin,
     /// The table downloads as a workbook instead of CSV.
     Xlsx,
     /// The images belong to a venue instead of an event.

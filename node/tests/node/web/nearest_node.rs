@@ -161,7 +161,7 @@ async fn invalid_locations_get_helpful_errors() {
 }
 
 #[tokio::test]
-async fn cors_allows_only_the_clusters_own_nodes() {
+async fn cors_allows_the_clusters_own_nodes_and_public_reads_from_anywhere() {
     let house = start_node().await;
     let asks = |method: &str, origin: &str| {
         build_request(method, "/v1/nearest")
@@ -185,10 +185,35 @@ async fn cors_allows_only_the_clusters_own_nodes() {
     assert_eq!(house.send(request).await.header("access-control-allow-origin"), sibling);
 
     for stranger in ["https://evil.example.com", "http://london-1.example.com", "null", ""] {
-        for method in ["OPTIONS", "GET"] {
+        // The preflight is that of a write.
+        for (method, allowed) in [("OPTIONS", ""), ("GET", "*")] {
             let answer = house.send(asks(method, stranger)).await;
-            assert_eq!(answer.header("access-control-allow-origin"), "", "{stranger}");
+            assert_eq!(answer.header("access-control-allow-origin"), allowed, "{stranger}");
+            assert_eq!(answer.header("access-control-allow-credentials"), "", "{stranger}");
             assert!(answer.header("vary").contains("origin"), "{answer:?}");
+        }
+    }
+    let performance = "/v1/performances/prf_01kc0000000000000000000000";
+    let promo_code = format!("{performance}/promo-codes/SPRING");
+    for (path, allowed) in [
+        ("/v1/performances", "*"),
+        (performance, "*"),
+        (promo_code.as_str(), ""),
+        ("/v1/local-offices", ""),
+        ("/v1/accounts/me", ""),
+        ("/help", ""),
+    ] {
+        for method in ["OPTIONS", "GET"] {
+            let request = build_request(method, path)
+                .header("origin", "https://cinema.example.org")
+                .header("access-control-request-method", "GET");
+            let answer = house.send(request.body(Full::default()).unwrap()).await;
+            assert_eq!(answer.header("access-control-allow-origin"), allowed, "{method} {path}");
+            if method == "OPTIONS" && allowed == "*" {
+                let headers = answer.header("access-control-allow-headers");
+                assert_eq!(answer.status, 204);
+                assert!(headers.contains("if-none-match") && !headers.contains("authorization"), "{headers}");
+            }
         }
     }
 
@@ -212,7 +237,7 @@ async fn cors_allows_only_the_clusters_own_nodes() {
 
     let alone = TestNode::start().await;
     let answer = alone.send(asks("GET", sibling)).await;
-    assert_eq!((answer.header("access-control-allow-origin"), answer.header("vary")), ("", ""));
+    assert_eq!((answer.header("access-control-allow-origin"), answer.header("vary")), ("*", ""));
     assert!(alone.get("/help").await.header("content-security-policy").ends_with("connect-src 'self'"));
     alone.close().await;
 }
