@@ -7,8 +7,8 @@ import { known, t } from "./texts.js";
 export class Refused extends Error {
   constructor(problem, status) {
     const code = problem.code ?? "unknown";
-    // What people often meet is told in their language; the rest as the API says it.
-    super(known(`problem-${code}-words`) ?? problem.detail ?? t("answer-not-understood"));
+    // What people often meet is told in their language; the rest as the API says it, without JSON pointers.
+    super(known(`problem-${code}-words`) ?? problem.detail?.replace(/(^|[.!?] )\/\S+: /g, "$1") ?? t("answer-not-understood"));
     this.title = known(`problem-${code}`) ?? problem.title ?? t("did-not-work");
     this.code = code;
     this.status = status;

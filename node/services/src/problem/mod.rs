@@ -93,7 +93,7 @@ pub struct ProblemBody<'a> {
     /// The HTTP status.
     #[schema(example = 409)]
     status: u16,
-    /// Explanation of this occurrence, and how to resolve it.
+    /// Explanation of this occurrence, and how to resolve it. An error in a field starts with its JSON pointer.
     detail: String,
     /// Stable machine-readable code.
     #[schema(example = "seats-taken")]
@@ -252,13 +252,23 @@ impl Problem {
         self.0.kind.title
     }
 
-    /// Returns the detail, the field errors and the advice as sentences.
+    /// Returns the detail, the field errors and the advice as sentences. It omits the fields' JSON pointers, which mean
+    /// nothing on a page.
     #[must_use]
     pub fn message(&self) -> String {
+        self.sentences(false)
+    }
+
+    fn sentences(&self, with_pointers: bool) -> String {
         let ProblemInner { kind, detail, errors, .. } = &*self.0;
         let mut words = String::with_capacity(detail.len() + ". ".len() + kind.advice.len());
-        let said = (!detail.is_empty()).then_some(detail.as_ref());
-        for sentence in said.into_iter().chain(errors.iter().map(|error| error.detail.as_str())) {
+        let general: Option<(&str, &str)> = (!detail.is_empty()).then_some(("", detail.as_ref()));
+        let fields = errors.iter().map(|error| (error.pointer.as_str(), error.detail.as_str()));
+        for (pointer, sentence) in general.into_iter().chain(fields) {
+            if with_pointers && !pointer.is_empty() {
+                words.push_str(pointer);
+                words.push_str(": ");
+            }
             let mut letters = sentence.chars();
             words.extend(letters.next().into_iter().flat_map(char::to_uppercase));
             words.push_str(letters.as_str());
@@ -307,7 +317,7 @@ impl IntoResponse for Problem {
             r#type: ["/docs#problem-", kind.code].concat(),
             title: kind.title,
             status: kind.status,
-            detail: self.message(),
+            detail: self.sentences(true),
             code: kind.code,
             errors,
             members,
@@ -376,6 +386,18 @@ mod tests {
                 "seats": [12, 13],
             })
         );
+    }
+
+    #[tokio::test]
+    async fn only_the_document_names_the_invalid_fields() {
+        let problem = Problem::invalid("/title", "must not be empty")
+            .with_field_error("/prices/0/amount", "is required")
+            .with_field_error("", "is too long");
+        assert!(problem.message().starts_with("Must not be empty. Is required. Is too long. "));
+        let body = problem.into_response().into_body().collect().await.unwrap().to_bytes();
+        let body: Value = serde_json::from_slice(&body).unwrap();
+        let expected = "/title: Must not be empty. /prices/0/amount: Is required. Is too long. ";
+        assert!(body["detail"].as_str().unwrap().starts_with(expected), "{body}");
     }
 
     #[test]
