@@ -15,7 +15,7 @@ form! {
         #[schema(example = "twelfth-night")]
         pub key: Option<String>,
         /// `movie`, `concert`, `theatre`, `musical`, `opera`, `dance`, `sport`, `comedy`, `family`,
-        /// `festival`, `talk` or `other`. Defaults to `movie` under `/v1/movies`.
+        /// `festival`, `talk` or `other`. `theater` is read as `theatre`. Defaults to `movie` under `/v1/movies`.
         #[serde(default)]
         #[schema(example = "theatre")]
         pub kind: Option<String>,

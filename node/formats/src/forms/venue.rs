@@ -20,7 +20,7 @@ form! {
         #[schema(example = "fox-oakland")]
         pub key: Option<String>,
         /// `theater`, `cinema`, `arena`, `stadium`, `concert_hall`, `opera_house`, `club`, `comedy_club`, `open_air` or
-        /// `other`.
+        /// `other`. `theatre` is read as `theater`.
         #[schema(example = "theater")]
         pub kind: String,
         /// Geographic coordinates.

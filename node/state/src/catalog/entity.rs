@@ -444,7 +444,7 @@ impl Performance {
 }
 
 macro_rules! words {
-    ($(#[$doc:meta])* $name:ident { $($(#[$variant_doc:meta])* $variant:ident = $word:literal),+ $(,)? }) => {
+    ($(#[$doc:meta])* $name:ident { $($(#[$variant_doc:meta])* $variant:ident = $word:literal $(| $alias:literal)?),+ $(,)? }) => {
         $(#[$doc])*
         #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Stored, Deserialize)]
         pub enum $name {
@@ -476,8 +476,9 @@ macro_rules! words {
             fn from_str(text: &str) -> Result<Self, UnknownVariant> {
                 // Ignore case, and accept spaces in place of underscores.
                 let text = crate::sanitize::normalize_to_ascii(text).replace(' ', "_");
-                let found = Self::ALL.iter().find(|known| known.word().eq_ignore_ascii_case(&text));
-                found.copied().ok_or(UnknownVariant { allowed: concat!($($word, " "),+).trim_ascii_end() })
+                let spellings = [$(($word, Self::$variant) $(, ($alias, Self::$variant))?),+];
+                let found = spellings.into_iter().find(|(word, _value)| word.eq_ignore_ascii_case(&text));
+                found.map(|(_word, value)| value).ok_or(UnknownVariant { allowed: concat!($($word, " "),+).trim_ascii_end() })
             }
         }
     };
@@ -497,7 +498,7 @@ words! {
     VenueKind {
         /// For plays and shows.
         #[stored(since = 0)]
-        Theater = "theater",
+        Theater = "theater" | "theatre",
         /// For movies.
         #[stored(since = 0)]
         Cinema = "cinema",
@@ -541,7 +542,7 @@ words! {
         Concert = "concert",
         /// A play.
         #[stored(since = 0)]
-        Theatre = "theatre",
+        Theatre = "theatre" | "theater",
         /// A musical.
         #[stored(since = 0)]
         Musical = "musical",
@@ -648,6 +649,8 @@ mod tests {
         for aid in Aid::ALL {
             assert_eq!(aid.word().parse(), Ok(*aid));
         }
+        assert_eq!("theater".parse(), Ok(EventKind::Theatre));
+        assert_eq!("theatre".parse(), Ok(VenueKind::Theater));
         let error = "circus".parse::<EventKind>().unwrap_err().to_string();
         assert!(error.starts_with("write one of: movie concert ") && error.ends_with(" other"), "{error}");
     }

@@ -17,7 +17,7 @@ use marquee_services::problem::Problem;
 use marquee_services::reports::params::{invalid_param, non_empty_param};
 use marquee_services::search::documents::{accessibility_flag_for, timestamp_from_ms};
 use marquee_services::search::use_cases::{InferredLocation, Search};
-use marquee_state::catalog::entity::Aid;
+use marquee_state::catalog::entity::{Aid, EventKind};
 use marquee_state::catalog::query::TimeBound;
 use serde::Deserialize;
 
@@ -194,7 +194,8 @@ impl SearchRequest {
         let filters = &mut query.filters;
         filters.place.clone_from(&place);
         for word in split_comma_list(&params.kind) {
-            let kind = Kind::from_word(word);
+            // An event's kind can have a second spelling.
+            let kind = Kind::from_word(word.parse::<EventKind>().map_or(word, |kind| kind.word()));
             let words: Vec<_> = Kind::ALL.iter().map(|kind| kind.word()).collect();
             let kind =
                 kind.ok_or_else(|| invalid_param("kind", &format!("use one of: {}", words.join(" "))))?;
