@@ -18,7 +18,8 @@ use tokio::sync::OnceCell;
 use crate::accounting::{balances, items, journal, statements};
 use crate::accounts::{export, follows, lists, sessions};
 use crate::catalog::{
-    capacity, events, halls, images, performances, publishing, repetitions, reviews, seating_plans, venues,
+    capacity, events, halls, images, performance_list, performances, publishing, repetitions, reviews,
+    seating_plans, venues,
 };
 use crate::gift_cards::{cards, imports, products};
 use crate::holds::{kills, seats};
@@ -79,6 +80,7 @@ fn api_routes(app: &App) -> Routes {
         .merge(accounts::second_factor::router(app))
         .merge(incoming::router(app))
         .merge(events::router(app))
+        .merge(performance_list::router(app))
         .merge(publishing::router(app))
         .merge(search::router(app))
         .merge(reviews::router(app))
@@ -133,7 +135,7 @@ fn api_routes(app: &App) -> Routes {
 /// Check that the node is running
 ///
 /// For load balancers and for scripts that wait for the node to start.
-#[utoipa::path(get, operation_id = "health", path = routes::HEALTH.path, tag = "node", responses((status = 204, description = "The node is running")))]
+#[utoipa::path(get, operation_id = "check_health", path = routes::HEALTH.path, tag = "node", responses((status = 204, description = "The node is running")))]
 async fn check_health() -> axum::http::StatusCode {
     axum::http::StatusCode::NO_CONTENT
 }
