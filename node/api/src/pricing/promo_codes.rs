@@ -4,7 +4,7 @@ use axum::extract::{Path, State};
 use axum::http::{StatusCode, header};
 use axum::response::IntoResponse;
 use marquee_formats::timestamps::format_timestamp;
-use marquee_http::extract::{Id, IdempotencyKey, Json, Pagination, Query, encode_cursor};
+use marquee_http::extract::{ClientIp, Id, IdempotencyKey, Json, Pagination, Query, encode_cursor};
 use marquee_http::routing::Routes;
 use marquee_http::{App, api_handler, routes};
 use marquee_ledger::pricing::promo_codes::{CodeChange, CodeUsage, PromoCode};
@@ -237,8 +237,16 @@ async fn delete_code(
 async fn look_up_code(
     State(app): State<App>,
     Path((id, code)): Path<(String, String)>,
-    context: RequestContext,
+    ClientIp(ip): ClientIp,
+    context: Result<RequestContext, Problem>,
 ) -> Result<impl IntoResponse, Problem> {
+    let context = match context {
+        // The lookup is public, so an invalid or expired token counts as none.
+        Err(problem) if problem.status() == StatusCode::UNAUTHORIZED => {
+            RequestContext::new(app.clone(), None).with_ip(ip)
+        }
+        other => other?,
+    };
     let performance = id.parse::<PerformanceId>().ok().and_then(|id| app.selling.performance(id));
     let performance = performance.ok_or_else(|| Problem::new(kinds::UNKNOWN_PERFORMANCE))?;
     context.check_website_sells(performance.id)?;

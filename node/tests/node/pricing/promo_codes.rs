@@ -156,6 +156,7 @@ async fn organizer_creates_exports_and_deactivates_codes() {
     assert_eq!((lines.len(), code.len()), (31, 14));
     let lookup = show.performance_path(&format!("promo-codes/{code}"));
     assert_eq!(show.get(&lookup, &[]).await.json()["amount_off"], 550);
+    assert_eq!(show.get(&lookup, &[("authorization", "Bearer invalid")]).await.status, 200);
     expect_redirect(&organizer.submit(&list, &here, &[("action", "deactivate"), ("code", code)]).await);
     assert_eq!(show.get(&lookup, &[]).await.status, 422);
     show.close().await;
