@@ -199,6 +199,13 @@ struct ProblemDocument {
     detail: String,
     code: String,
     restriction: Option<String>,
+    #[serde(default)]
+    errors: Vec<InvalidField>,
+}
+
+#[derive(Deserialize)]
+struct InvalidField {
+    pointer: String,
 }
 
 /// Middleware that renders problem documents as error pages. Unauthenticated visitors are redirected to sign
@@ -306,9 +313,14 @@ async fn to_error_page(
     page
 }
 
+/// Removes the JSON pointers from the `detail`, because they mean nothing on a page.
 async fn read_problem_document(body: Body) -> Option<ProblemDocument> {
     let bytes = body.collect().await.ok()?.to_bytes();
-    serde_json::from_slice(&bytes).ok()
+    let mut document: ProblemDocument = serde_json::from_slice(&bytes).ok()?;
+    for field in document.errors.iter().filter(|field| !field.pointer.is_empty()) {
+        document.detail = document.detail.replacen(&format!("{}: ", field.pointer), "", 1);
+    }
+    Some(document)
 }
 
 /// A customer's pages are addressed by an order or a renewal, whose own error texts are written for buyers.
@@ -356,6 +368,14 @@ mod tests {
         assert!(
             rare.translate(Texts::for_language(Language::Spanish)).words.contains("Row C overlaps row D.")
         );
+    }
+
+    #[tokio::test]
+    async fn an_error_page_omits_json_pointers() {
+        let problem = Problem::invalid("/rows/0", "is empty").with_field_error("", "size: too large");
+        let expected = problem.message();
+        let document = read_problem_document(problem.into_response().into_body()).await.unwrap();
+        assert_eq!(document.detail, expected);
     }
 
     #[test]
