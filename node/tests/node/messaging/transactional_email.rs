@@ -202,6 +202,7 @@ async fn guest_recovers_bookings_by_email() {
     wait_for_email(&catcher, "ada@example.com", "Your tickets: Harbour Lights").await;
     let mut browser = Browser::new(&show.house);
     let returned = browser.get(&format!("/bookings/{}?back=yes", order["id"].as_str().unwrap())).await;
+    assert!(body_text(&returned).contains("We will e-mail your tickets"), "{returned:?}");
     assert!(body_text(&returned).contains(r#"class="button" href="/find-bookings""#), "{returned:?}");
     let form = browser.get("/find-bookings").await;
     let wrong = browser.submit(&form, "/find-bookings", &[("email", "ada")]).await;

@@ -102,7 +102,7 @@ async fn a_website_key_sells_its_own_events_and_returns_the_buyer() {
     let url = return_url(&show, &guest);
     let returned = show.get(&url[url.find("/payment-return/").unwrap()..], &[]).await;
     let page = show.get(returned.header("location"), &[]).await;
-    assert!(page.status == 200 && body_text(&page).contains("We will e-mail your tickets"), "{page:?}");
+    assert!(page.status == 200 && body_text(&page).contains("How to get your tickets"), "{page:?}");
     show.close().await;
 }
 

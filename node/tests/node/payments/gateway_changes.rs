@@ -408,7 +408,7 @@ async fn seller_is_shown_on_pages_and_stored_with_the_order() {
 }
 
 #[tokio::test]
-async fn a_return_in_another_browser_points_to_the_email() {
+async fn a_return_in_another_browser_leads_to_the_tickets_without_email() {
     let show = Box::pin(SalesFixture::open()).await;
     let order = show.book(&show.hold(&[0]).await, "card_ok").await.json();
     let path = format!("/bookings/{}", order["id"].as_str().unwrap());
@@ -416,7 +416,9 @@ async fn a_return_in_another_browser_points_to_the_email() {
     let page = show.get(&format!("{path}?back=yes"), &[]).await;
     assert_eq!(page.status, 200);
     let text = String::from_utf8_lossy(&page.body);
-    assert!(text.contains("We will e-mail your tickets"), "{text}");
+    assert!(!text.contains("We will e-mail your tickets"), "{text}");
+    assert!(text.contains(&format!("<strong>{}</strong>", order["number"].as_str().unwrap())), "{text}");
+    assert!(text.contains(&format!(r#"class="button" href="/sign-in?then={path}""#)), "{text}");
     assert!(!text.contains(order["tickets"][0]["code"].as_str().unwrap()));
     show.close().await;
 }

@@ -15,7 +15,7 @@ use axum::response::Response;
 use marquee_http::credentials::guest_tokens;
 use marquee_http::extract::{Id, Query};
 use marquee_ledger::orders::order::{OrderStatus, TicketStatus};
-use marquee_ledger::{Order, OrderId};
+use marquee_ledger::{BookingNumber, Order, OrderId};
 use marquee_services::orders::access::load_authorized_order;
 use marquee_services::orders::lifecycle::OrderWithReceipt;
 use marquee_services::orders::permissions::OrderRole;
@@ -62,11 +62,13 @@ pub(crate) struct BookingPageQuery {
 }
 
 /// Shown if the buyer returns to a browser without access to the booking: from a banking app, or after ordering through
-/// the API. It is the same for every order id.
+/// the API. It uses only the id in the URL, so it does not reveal whether the order exists.
 #[derive(Template)]
 #[template(path = "orders/payment_return.html")]
 struct PaymentReturnPage {
     frame: PageLayout,
+    id: OrderId,
+    number: BookingNumber,
     sends_mail: bool,
 }
 
@@ -107,7 +109,7 @@ pub(crate) async fn show_booking(
                 None if is_back && problem.status().is_client_error() => {
                     let frame = page_context.layout(NavItem::Bookings);
                     let sends_mail = page_context.app.settings().cluster.mail.is_enabled();
-                    page_context.render(&PaymentReturnPage { frame, sends_mail })
+                    page_context.render(&PaymentReturnPage { frame, id, number: id.into(), sends_mail })
                 }
                 None => Err(problem),
             };
