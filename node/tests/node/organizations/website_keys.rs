@@ -9,17 +9,21 @@ use marquee_state::accounts::Role;
 use serde_json::{Value, json};
 
 use crate::back_office::organizer_browser;
+use crate::catalog::editing::venue_body;
 use crate::fixtures::sales_fixture::{HoldTerms, ORGANIZER, STRANGER, SalesFixture};
 use crate::fixtures::test_node::{TestResponse, build_request};
 use crate::web::pages::body_text;
 
 const ORIGIN: &str = "https://cinema.example";
 
-/// Returns the `Authorization` header of a new Website key.
-async fn create_key(show: &SalesFixture, owner: AccountId) -> String {
+/// Returns the `Authorization` header of a new Website key, which is limited to `venues` if there are any.
+async fn create_key(show: &SalesFixture, owner: AccountId, venues: &[&str]) -> String {
     let path = format!("/v1/organizations/{}/api-keys", OrganizationId::from_owner(owner));
     let bearer = show.bearer(owner, &[Role::Organizer]);
-    let form = json!({"name": "Website", "role": "website", "return_origins": [ORIGIN]});
+    let mut form = json!({"name": "Website", "role": "website", "return_origins": [ORIGIN]});
+    if !venues.is_empty() {
+        form["venues"] = json!(venues);
+    }
     let created = show.post(&path, &[("authorization", bearer.as_str())], &form).await;
     assert_eq!(created.status, 201, "{created:?}");
     format!("Bearer {}", created.json()["key"].as_str().unwrap())
@@ -56,7 +60,7 @@ async fn a_website_key_sells_its_own_events_and_returns_the_buyer() {
     let page = body_text(&organizer.submit(&form, "/organizer/api-keys", &fields).await).to_owned();
     let secret = page.split_once(r#"data-testid="secret">"#).unwrap().1.split_once('<').unwrap().0;
     let key = format!("Bearer {secret}");
-    let foreign = create_key(&show, STRANGER).await;
+    let foreign = create_key(&show, STRANGER, &[]).await;
     let visitor = "203.0.113.9";
 
     let holds = show.performance_path("holds");
@@ -107,12 +111,13 @@ async fn a_website_key_sells_its_own_events_and_returns_the_buyer() {
 }
 
 #[tokio::test]
-async fn a_websites_visitors_are_limited_like_guests() {
+async fn a_website_key_has_the_limits_of_guests_and_of_its_venues() {
     let terms = HoldTerms { hold_ms: 600_000, ticket_limit: 0 };
     let mut settings = Settings::default();
     settings.cluster.selling.places_per_address = 4;
     let show = Box::pin(SalesFixture::open_with(terms, settings)).await;
-    let key = create_key(&show, ORGANIZER).await;
+    let venue = show.house.app.selling.performance(show.performance).unwrap().venue.to_string();
+    let key = create_key(&show, ORGANIZER, &[venue.as_str()]).await;
     let holds = show.performance_path("holds");
     let places = json!({"areas": [{"area": show.seat_map().await["areas"][0]["id"], "quantity": 3}]});
     // The node exempts its own loopback clients, but not a reported one.
@@ -121,6 +126,13 @@ async fn a_websites_visitors_are_limited_like_guests() {
     assert_eq!(post_for(&show, &key, "203.0.113.9", &holds, &places).await.status, 201);
 
     let organizer = show.bearer(ORGANIZER, &[Role::Organizer]);
+    let form = venue_body("Paramount", "Oakland", "94612");
+    let other = show.post("/v1/venues", &[("authorization", organizer.as_str())], &form).await.json();
+    let elsewhere = create_key(&show, ORGANIZER, &[other["id"].as_str().unwrap()]).await;
+    post_for(&show, &elsewhere, "203.0.113.11", &holds, &places).await.assert_problem(403, "forbidden");
+    let lookup = show.performance_path("promo-codes/SPRING");
+    show.get(&lookup, &[("authorization", elsewhere.as_str())]).await.assert_problem(403, "forbidden");
+
     let path = show.performance_path("waiting-room");
     let room = show
         .send("PUT", &path, &[("authorization", organizer.as_str())], &json!({"admissions_per_minute": 60}))
