@@ -237,11 +237,20 @@ async fn delete_code(
 async fn look_up_code(
     State(app): State<App>,
     Path((id, code)): Path<(String, String)>,
-    ClientIp(address): ClientIp,
+    ClientIp(ip): ClientIp,
+    context: Result<RequestContext, Problem>,
 ) -> Result<impl IntoResponse, Problem> {
+    let context = match context {
+        // The lookup is public, so an invalid or expired token counts as none.
+        Err(problem) if problem.status() == StatusCode::UNAUTHORIZED => {
+            RequestContext::new(app.clone(), None).with_ip(ip)
+        }
+        other => other?,
+    };
     let performance = id.parse::<PerformanceId>().ok().and_then(|id| app.selling.performance(id));
     let performance = performance.ok_or_else(|| Problem::new(kinds::UNKNOWN_PERFORMANCE))?;
-    let access = app.selling.look_up_code(app.limits.limited_network(address), performance.id, &code)?;
+    context.check_website_sells(performance.id)?;
+    let access = app.selling.look_up_code(context.network, performance.id, &code)?;
     let keys = |indices: &[u8]| -> Vec<String> {
         indices
             .iter()
