@@ -17,8 +17,8 @@ fn tests_select_stripe_only_with_the_url_of_a_mock() {
     let selection =
         Regex::new(r#"\bgateway(?: = |: )GatewayKind::Stripe|gateway["']?\s*[=:,]\s*\\?["']?stripe\b"#)
             .unwrap();
-    // A payout account only names its gateway, and a block of the manual is skipped if its text is not used.
-    let exception = Regex::new(r"PayoutAccount \{|^\s*guide\.take\(").unwrap();
+    // A payout account only names its gateway.
+    let exception = Regex::new(r"PayoutAccount \{").unwrap();
     let url = Regex::new(r"(?:\b|\\n)url\b").unwrap();
     let mut pending = FOLDERS.map(|folder| root().join(folder)).to_vec();
     let mut selections = 0;
