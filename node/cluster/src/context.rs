@@ -9,7 +9,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use futures_util::future::join_all;
 use marquee_compile_once::compile_once;
-use marquee_config::{CatalogQuotas, Settings, ShopNames};
+use marquee_config::{CatalogQuotas, Settings, SettingsSource, ShopNames};
 use marquee_ledger::store::command_log::ChainLink;
 use marquee_ledger::{AccountId, EventId, FatalError, Order, OrderId, PerformanceId};
 use marquee_replication::{GroupId, Level, NodeId};
@@ -44,6 +44,7 @@ use crate::load::pacing::Pacer;
 use crate::load::sales_rush::RushDetector;
 use crate::payments::merchant_signals::MerchantSignals;
 use crate::payments::provider_lookup::KnownProviders;
+use crate::payments::webhook_secrets::CreatedWebhookSecrets;
 use crate::placement::planning::repair::Wait;
 use crate::placement::shard_moves::DeliveriesInFlight;
 use crate::replica::{Clock, Failure, Replica};
@@ -102,8 +103,10 @@ pub struct NodeContext {
     price_rule: RwLock<Option<PriceValidator>>,
     has_test_payments: AtomicBool,
     has_gateway: AtomicBool,
+    created_webhook_secrets: Mutex<CreatedWebhookSecrets>,
     is_restore_unconfirmed: Arc<AtomicBool>,
     config_argument: OnceLock<String>,
+    settings_source: OnceLock<SettingsSource>,
     secret_files: OnceLock<SecretFiles>,
     settings_store: OnceLock<Arc<SettingsStore>>,
     catalog_quotas: OnceLock<CatalogQuotas>,
@@ -159,8 +162,10 @@ impl NodeContext {
             price_rule: RwLock::default(),
             has_test_payments: AtomicBool::new(false),
             has_gateway: AtomicBool::new(true),
+            created_webhook_secrets: Mutex::default(),
             is_restore_unconfirmed: Arc::default(),
             config_argument: OnceLock::new(),
+            settings_source: OnceLock::new(),
             secret_files: OnceLock::new(),
             settings_store: OnceLock::new(),
             catalog_quotas: OnceLock::new(),
@@ -207,6 +212,17 @@ impl NodeContext {
     #[must_use]
     pub fn config_argument(&self) -> &str {
         self.config_argument.get().map_or("FILE", String::as_str)
+    }
+
+    /// Sets the result of [`settings_source`](Self::settings_source). Only the first call has an effect.
+    pub fn set_settings_source(&self, source: SettingsSource) {
+        self.settings_source.get_or_init(|| source);
+    }
+
+    /// Returns the configuration file as it was when the node started, if that is a regular file.
+    #[must_use]
+    pub fn settings_source(&self) -> Option<&SettingsSource> {
+        self.settings_source.get()
     }
 
     /// Sets how the node reads and writes its secret files. Only the first call has an effect.
@@ -290,6 +306,21 @@ impl NodeContext {
     #[must_use]
     pub fn shop_names(&self) -> ShopNames {
         ShopNames::new(&self.settings())
+    }
+
+    /// Returns the secrets of the webhook endpoints that the cluster has created, as far as this node has loaded them.
+    #[must_use]
+    pub fn created_webhook_secrets(&self) -> CreatedWebhookSecrets {
+        self.created_webhook_secrets.lock().clone()
+    }
+
+    /// Sets [`Self::created_webhook_secrets`], and notifies the watchers of the settings if they have changed.
+    pub fn set_created_webhook_secrets(&self, secrets: CreatedWebhookSecrets) {
+        let mut current = self.created_webhook_secrets.lock();
+        if *current != secrets {
+            *current = secrets;
+            self.settings_changes.send_replace(());
+        }
     }
 
     /// Returns whether this node was restored, and no operator has confirmed that it replaces the old cluster. It may

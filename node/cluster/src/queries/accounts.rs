@@ -4,6 +4,7 @@ use crate::queries::ConfinedAccess;
 use crate::remote_query;
 use marquee_ledger::{AccountId, EventId, OrderId};
 use marquee_state::accounts::event_lists::EventList;
+use marquee_state::accounts::passwords::PasswordHash;
 use marquee_state::accounts::{Account, Follow, SessionId};
 use marquee_state::reviews::Review;
 use serde::{Deserialize, Serialize};
@@ -65,6 +66,24 @@ impl ReadQuery for SessionCredentialQuery {
     }
 }
 
+/// Returns an account's password hash, for a check that must run on the requesting full node.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub struct PasswordHashQuery(pub AccountId);
+
+remote_query!(PasswordHash(PasswordHashQuery));
+
+impl ReadQuery for PasswordHashQuery {
+    type Answer = Option<PasswordHash>;
+
+    fn shards(&self) -> Vec<u32> {
+        vec![self.0.partition()]
+    }
+
+    fn read(self, _replica: &Replica, state: &Snapshot) -> Result<Self::Answer, Failure> {
+        Ok(state.accounts().credential(self.0)?.map(|credential| credential.password))
+    }
+}
+
 /// Lists the e-mail addresses of the operators whose accounts are in the group.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct OperatorEmailsQuery;
@@ -80,6 +99,27 @@ impl ReadQuery for OperatorEmailsQuery {
         let mut emails = Vec::new();
         for id in replica.operators()? {
             emails.extend(state.accounts().account(id)?.map(|account| account.email.as_str().to_owned()));
+        }
+        Ok(emails)
+    }
+}
+
+/// Like [`OperatorEmailsQuery`], for the operators who have no second factor.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub struct UnprotectedOperatorsQuery;
+
+remote_query!(UnprotectedOperators(UnprotectedOperatorsQuery));
+
+impl ReadQuery for UnprotectedOperatorsQuery {
+    type Answer = Vec<String>;
+
+    const READS_MANY: bool = true;
+
+    fn read(self, replica: &Replica, state: &Snapshot) -> Result<Self::Answer, Failure> {
+        let mut emails = Vec::new();
+        for id in replica.operators()? {
+            let account = state.accounts().account(id)?.filter(|account| !account.has_second_factor);
+            emails.extend(account.map(|account| account.email.as_str().to_owned()));
         }
         Ok(emails)
     }

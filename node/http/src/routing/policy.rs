@@ -91,6 +91,9 @@ pub enum RouteFlag {
     ETag,
     /// Any API key may call the route, although it has no permission and is no public API read.
     AnyKey,
+    /// A Website key may call the route for a visitor. The handler must take the caller from its `RequestContext`, and a
+    /// use case that sells must call `check_website_sells`.
+    Website,
     /// The path may name another organization's resource, because the handler only selects among the caller's
     /// own data, such as documents in a shared hall.
     OwnData,
@@ -102,6 +105,9 @@ pub enum RouteFlag {
     /// A seller's own host serves the route, if its `{id}` is the seller's. The seller can read the request and act as
     /// the buyer, so the route must not take a password, change an account or show data of other sellers.
     SellerHost,
+    /// Scripts of other sites cannot read the response, although the route is a public API read. They could otherwise
+    /// use their visitors' IP addresses to guess codes, or to look into a venue's network.
+    OwnOrigin,
     /// The table downloads as a workbook instead of CSV.
     Xlsx,
     /// The images belong to a venue instead of an event.

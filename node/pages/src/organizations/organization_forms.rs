@@ -66,21 +66,9 @@ impl OrganizationContext {
         mut group: FieldGroup,
         form_state: &FormState,
     ) -> FormView {
-        let localizer = &self.organizer.localizer;
-        // The session may be older than the second factor.
-        let was_asked =
-            form_state.problem.as_ref().is_some_and(|problem| problem.code().starts_with("code-"));
-        if was_asked || self.caller.claims.is_some_and(|claims| claims.roles.has_second_factor()) {
-            let code = Field::text("code", localizer.t("two-factor-code"))
-                .with_hint(localizer.t("two-factor-code-hint"));
-            group.fields.push(code.autocomplete("one-time-code").required());
-        }
+        group.fields.extend(form_state.code_field(&self.organizer.localizer, &self.caller));
         groups.extend((!group.fields.is_empty()).then_some(group));
-        let mut form = self.form(action, groups, form_state);
-        // A code works only once.
-        let fields = form.groups.iter_mut().flat_map(|group| &mut group.fields);
-        fields.filter(|field| field.name == "code").for_each(|field| field.value.clear());
-        form
+        self.form(action, groups, form_state).without_code()
     }
 
     /// Returns the organization's venues, ordered by name.
@@ -111,10 +99,11 @@ impl OrganizationContext {
         format!("{} · {venues}", self.role_name(membership.role))
     }
 
-    /// Returns the fields that [`read_membership`] parses. The role with the least access is the default.
-    pub(super) fn membership_fields(&self) -> Vec<Field> {
+    /// Returns the fields that [`read_membership`] parses. The member's role with the least access is the default,
+    /// and `key_role` is offered last.
+    pub(super) fn membership_fields(&self, key_role: Option<MemberRole>) -> Vec<Field> {
         let localizer = &self.organizer.localizer;
-        let roles = MemberRole::ALL.into_iter().rev();
+        let roles = MemberRole::ALL.into_iter().rev().chain(key_role);
         let roles = roles.map(|role| FieldOption::new(role.name(), self.role_name(role))).collect();
         let mut fields = vec![Field::select("role", localizer.t("team-role"), roles).required()];
         let options = self.venue_options();

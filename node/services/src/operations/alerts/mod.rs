@@ -19,7 +19,7 @@ use marquee_cluster::queries::ReadQuery;
 use marquee_cluster::queries::accounts::OperatorEmailsQuery;
 use marquee_compile_once::compile_once;
 use marquee_replication::GroupId;
-use marquee_state::directory::{DIRECTORY_GROUP, SHARD_COUNT};
+use marquee_state::directory::DIRECTORY_GROUP;
 use marquee_state::partition::Partition;
 use serde::{Deserialize, Serialize};
 use tokio::time::timeout;
@@ -27,6 +27,7 @@ use tokio::time::timeout;
 use self::emails::{AlertQueue, Sender};
 use self::owners::notify_venue_owners;
 use self::tracker::ProblemTracker;
+use super::operator_accounts::{account_groups, report_missing_second_factors};
 use super::{Condition, ConditionKind, backups, collect_cluster_status};
 use crate::NodeServices;
 
@@ -36,7 +37,7 @@ const SENDER_GOSSIP_KEY: &str = "sends-alerts";
 /// The interval between rounds is a twentieth of `cluster.mail.alert_after`, within these bounds.
 const INTERVAL_MIN: Duration = Duration::from_millis(200);
 const INTERVAL_MAX: Duration = Duration::from_secs(15);
-const QUERY_TIMEOUT: Duration = Duration::from_secs(2);
+pub(super) const QUERY_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// The worker's memory, which survives a restart.
 #[derive(Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -67,6 +68,7 @@ pub async fn run_alerts(services: &dyn NodeServices) {
             continue;
         }
         state.run_round(services).await;
+        report_missing_second_factors(services).await;
         if state != stored {
             match run_in_place(|| records.write(RECORD, &state)) {
                 Ok(()) => stored = state.clone(),
@@ -114,8 +116,7 @@ impl AlertState {
 
     /// A group that does not respond keeps its earlier list.
     async fn refresh_operators(&mut self, context: &NodeContext) {
-        let view = context.views.current();
-        let groups: BTreeSet<GroupId> = (0..SHARD_COUNT).map(|shard| view.group_of_shard(shard)).collect();
+        let groups = account_groups(context);
         let mut reads = Vec::new();
         for group in &groups {
             reads.push(read_operators(context, *group));

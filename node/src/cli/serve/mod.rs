@@ -1,5 +1,7 @@
 //! `marquee serve`.
 
+mod systemd;
+
 use std::convert::Infallible;
 use std::path::Path;
 use std::process::ExitCode;
@@ -103,8 +105,12 @@ async fn serve(
     let name = settings.network.as_ref().and_then(NodeNetwork::advertised_name);
     ClusterMembership::save_own_name(&settings.storage.data_dir, name)?;
     let node = Node::open_with_options(settings, address, options).await?;
+    node.app().health.set_setup_checker(super::run_setup_check);
     if let Some(path) = config.and_then(|config| std::path::absolute(config).ok()) {
         node.app().replica.context().set_config_argument(shell_quote(&path.to_string_lossy()));
+    }
+    if let Some(source) = &source {
+        node.app().replica.context().set_settings_source(source.clone());
     }
     if let Some((net, source)) = node.net().zip(source) {
         net.settings_source.get_or_init(|| source);
@@ -119,7 +125,9 @@ async fn serve(
     }
     let context = Arc::downgrade(node.app().replica.context());
     let stopping = node.app().stopping.clone();
+    let notification = systemd::notify_when_ready(node.app().clone());
     let report = Box::pin(async {
+        stopping.run_until_cancelled(notification).await;
         if let Some(config) = config {
             stopping.run_until_cancelled(rollback_report::log_after_start(config, context)).await;
         }
