@@ -67,6 +67,8 @@ async fn set_up_email(operator: &mut Browser<'_>, cluster: &TestCluster) {
     let stale = [&with_password[..], &[("original", original.as_str())]].concat();
     let rejected = operator.submit_once(&page, EMAIL, &stale).await;
     assert_eq!(rejected.status, 412, "the account has changed since the form was opened");
+    assert!(!body_text(&rejected).contains(SMTP_PASSWORD));
+    assert_eq!(invalid_fields(&rejected), ["password"]);
     let page = operator.get(EMAIL).await;
     let html = body_text(&page);
     assert!(

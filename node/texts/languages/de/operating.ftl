@@ -371,6 +371,7 @@ launch-check-skipped = Übersprungen
 launch-check-warning = Warnung
 launch-check-failed = Fehlgeschlagen
 launch-fault-secret = Geben Sie dies erneut ein, weil sich der Server oder das Konto geändert hat.
+launch-fault-secret-removed = Geben Sie dies erneut ein. Das Formular wurde nicht gespeichert und zeigt nie ein Geheimnis an.
 launch-fault-credentials = Geben Sie Benutzername und Passwort in ihre eigenen Felder ein.
 launch-fault-mode = Beide Schlüssel müssen Testschlüssel oder beide Live-Schlüssel sein.
 launch-fault-second-factor = Das würde den Testmodus beenden. Zuerst müssen alle Betreiber die Zwei-Faktor-Authentifizierung einschalten.

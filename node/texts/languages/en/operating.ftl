@@ -371,6 +371,7 @@ launch-check-skipped = Skipped
 launch-check-warning = Warning
 launch-check-failed = Failed
 launch-fault-secret = Enter this again, because the server or the account has changed.
+launch-fault-secret-removed = Enter this again. The form was not saved, and it never shows a secret.
 launch-fault-credentials = Enter the user name and the password in their own fields.
 launch-fault-mode = Both keys must be for test mode, or both for live mode.
 launch-fault-second-factor = This would end test mode. First, every operator must turn on two-factor authentication.

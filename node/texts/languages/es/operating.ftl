@@ -374,6 +374,7 @@ launch-check-skipped = Omitido
 launch-check-warning = Advertencia
 launch-check-failed = Error
 launch-fault-secret = Vuelva a introducirlo, porque el servidor o la cuenta han cambiado.
+launch-fault-secret-removed = Vuelva a introducirlo. El formulario no se ha guardado y nunca muestra un secreto.
 launch-fault-credentials = Introduzca el usuario y la contraseña en sus propios campos.
 launch-fault-mode = Las dos claves deben ser de prueba, o las dos reales.
 launch-fault-second-factor = Esto terminaría el modo de prueba. Antes, todos los operadores deben activar la autenticación en dos pasos.

@@ -80,6 +80,7 @@ const MESSAGE_PATTERNS: &[(&str, &str, &[&str])] = &[
     ("add at most * tickets at a time", "guests-fault-tickets", &["most"]),
     ("must be an IBAN with correct check digits, *", "invoicing-fault-iban", &[]),
     ("must be entered again, *", "launch-fault-secret", &[]),
+    ("must be typed again, *", "launch-fault-secret-removed", &[]),
     ("must not contain the user or password", "launch-fault-credentials", &[]),
     ("must be for the same mode as the API key", "launch-fault-mode", &[]),
     ("cannot go live until every operator has a second factor", "launch-fault-second-factor", &[]),

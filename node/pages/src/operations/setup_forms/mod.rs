@@ -200,8 +200,8 @@ pub(crate) async fn save_step(
         setup::refresh(&context).await?;
         form = form.merged_except(&step.stored_values(&page_context), &RECIPIENT_FIELDS);
     }
+    let localizer = Localizer::new(&page_context);
     if !form.has_conflict() {
-        let localizer = Localizer::new(&page_context);
         let result = step.save(&context, &localizer, &mut form).await;
         match result {
             Ok(true) if step == Step::Seller => return Ok(redirect_to(routes::OPERATOR_SETUP.path)),
@@ -213,8 +213,23 @@ pub(crate) async fn save_step(
             Err(problem) => _ = form.record_result::<(), Problem>(Err(problem), first_pointer_segment)?,
         }
     }
+    remove_secrets(&mut form, &step.groups(&localizer, &page_context.app.settings()));
     let status = form.problem.as_ref().map_or(StatusCode::UNPROCESSABLE_ENTITY, Problem::status);
     page_context.render_with_status(status, &build_page(&page_context, step, &form, Vec::new()))
+}
+
+/// Removes the typed secrets from a form that is shown again. Each gets an error, because submitting its empty field
+/// would keep the stored secret.
+fn remove_secrets(form: &mut FormState, groups: &[FieldGroup]) {
+    for field in groups.iter().flat_map(|group| &group.fields).filter(|field| field.kind == "password") {
+        if !form.fields.get(&field.name).is_empty() {
+            form.errors.add(field.name.as_str(), "must be typed again, because a secret is never shown");
+        }
+        // After a conflict, `by_now` has a copy of the submitted values.
+        for values in std::iter::once(&mut form.fields).chain(&mut form.by_now) {
+            values.remove_matching(|name| name == field.name);
+        }
+    }
 }
 
 /// Sends a test e-mail, and shows the server's response in place of the check.
@@ -269,7 +284,7 @@ fn build_form(page_context: &PageContext, localizer: &Localizer, step: Step, for
     if step == Step::Seller { view.with_submit_label(localizer.t("launch-own-events")) } else { view }
 }
 
-/// Returns an input for a secret. It shows only a value that was just typed, never the stored one.
+/// Returns an input for a secret, which is always rendered empty.
 fn secret_field(localizer: &Localizer, name: &str, label: String, is_stored: bool) -> Field {
     let hint = if is_stored { localizer.t("launch-secret-stored") } else { String::new() };
     // `new-password` keeps browsers from filling in the operator's own password.
