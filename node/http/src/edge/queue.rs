@@ -182,17 +182,14 @@ pub(super) async fn serve_visitor(
     request: Request,
     client: IpAddr,
 ) -> Result<Response, Problem> {
-    if edge
-        .rate_limiter
-        .limited_network(client)
-        .is_some_and(|network| !edge.queues.limit.try_acquire(network))
-    {
+    let network = edge.rate_limiter.limited_network(client);
+    if network.is_some_and(|network| !edge.queues.limit.try_acquire(network)) {
         return Ok(Problem::new(kinds::RATE_LIMITED).retry_after(Duration::from_secs(1)).into_response());
     }
     let (parts, body) = request.into_parts();
     let body = axum::body::to_bytes(body, FORM_BYTES_MAX).await;
     let body = body.map_err(|_interrupted| Problem::new(kinds::REQUEST_TIMEOUT))?;
-    let count_join = || edge.rate_limiter.count_queue_join(client);
+    let count_join = || network.map_or(Ok(()), |network| edge.rate_limiter.count_queue_join(network));
     if let Some(response) = edge.queues.answer(id, &parts.headers, &body, count_join) {
         return Ok(response);
     }

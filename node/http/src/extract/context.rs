@@ -156,8 +156,8 @@ impl NodeServices for App {
     fn count_sign_up(&self, ip: IpAddr) -> Result<(), Problem> {
         self.limits.count_sign_up(ip)
     }
-    fn count_queue_join(&self, ip: IpAddr) -> Result<(), Problem> {
-        self.limits.count_queue_join(ip)
+    fn count_queue_join(&self, network: ClientNetwork) -> Result<(), Problem> {
+        self.limits.count_queue_join(network)
     }
     fn count_password_check(
         &self,

@@ -101,7 +101,7 @@ pub trait NodeServices: Send + Sync {
     ///
     /// # Errors
     /// `rate-limited`.
-    fn count_queue_join(&self, _ip: IpAddr) -> Result<(), Problem> {
+    fn count_queue_join(&self, _network: ClientNetwork) -> Result<(), Problem> {
         Ok(())
     }
     /// Counts a password check against the sign-in limits, and returns a function that uncounts it.

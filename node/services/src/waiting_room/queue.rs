@@ -43,8 +43,11 @@ pub async fn enter_queue(
         let email = account.address.revertible_email(context.now_ms()).unwrap_or(&account.email);
         owner = CustomerKey::from_mailbox(email.as_str());
     }
-    if token.is_none() && status.mode == RoomMode::Scheduled && context.network.is_some() {
-        context.count_queue_join(context.ip)?;
+    if token.is_none()
+        && status.mode == RoomMode::Scheduled
+        && let Some(network) = context.network
+    {
+        context.count_queue_join(network)?;
     }
     let now_ms = context.now_ms();
     let answer = cluster.spread.rooms.with_sample(&status, id, |local| {

@@ -139,5 +139,16 @@ async fn a_website_key_has_the_limits_of_guests_and_of_its_venues() {
         .await;
     assert!(room.status.is_success(), "{room:?}");
     post_for(&show, &key, "203.0.113.10", &holds, &places).await.assert_problem(429, "waiting-room");
+
+    // The website's server is exempt, so only the visitor's own limit can reject a join.
+    let queue = show.performance_path("queue");
+    let empty = json!({});
+    let mut joins = 0;
+    while post_for(&show, &key, "203.0.113.10", &queue, &empty).await.status.is_success() {
+        joins += 1;
+        assert!(joins < 2_000, "the visitor's joins are not limited");
+    }
+    assert!(joins >= 200, "rejected after {joins} joins");
+    assert!(post_for(&show, &key, "203.0.113.12", &queue, &empty).await.status.is_success());
     show.close().await;
 }

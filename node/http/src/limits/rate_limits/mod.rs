@@ -218,8 +218,9 @@ impl RateLimiter {
     ///
     /// # Errors
     /// `rate-limited` after too many joins from the network.
-    pub(crate) fn count_queue_join(&self, address: IpAddr) -> Result<(), Problem> {
-        self.take_tokens(SharedLimit::QueueJoins, ClientNetwork::from_ip(address), address, 1).map(drop)
+    pub(crate) fn count_queue_join(&self, network: ClientNetwork) -> Result<(), Problem> {
+        let buckets = self.buckets(SharedLimit::QueueJoins);
+        buckets.take(network, buckets.now()).map(drop).map_err(|wait| buckets.rate_limited_problem(wait))
     }
 
     /// Returns the network of an IP address, or `None` if it is exempt from the limits.
