@@ -263,7 +263,7 @@ def set_up(server: Guest, guide: Manual) -> Authenticator:
     commands = use_certificate_files(server, guide.take("marquee init").replace("marquee init", "marquee init --acme"))
     # The sandbox stands in for Stripe, and needs no form.
     server.run(f"systemd-run --unit=sandbox-gateway marquee gateway --node {SHOP}")
-    enter(server, commands, f"{SHOP}\nNew York\n{OPERATOR}\n{PASSWORD}\n{PASSWORD}\n")
+    enter(server, commands, f"{SHOP}\nParis\n{OPERATOR}\n{PASSWORD}\n{PASSWORD}\n")
     wait_until_ready(server)
     authenticator = Api(server, SHOP).sign_in(None).add_second_factor()
     fill_in_setup_page(server, authenticator)
@@ -337,7 +337,7 @@ def follow_guide(machines: Machines, guide: Manual) -> None:
     office = machines.start("box-office", is_server=False)
     token = find(r"mqt1\S+", enter(server, guide.take("cluster token")))
     join = guide.take("marquee join").replace("TOKEN", token)
-    enter(office, use_certificate_files(office, join), "New York\n")
+    enter(office, use_certificate_files(office, join), "Paris\n")
     wait_until_ready(office)
     enter(server, guide.take("cluster assign"))
     shop.sign_in(authenticator).open_box_office(globe)
