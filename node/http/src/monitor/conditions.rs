@@ -2,6 +2,7 @@
 
 use marquee_services::operations;
 use marquee_services::operations::Condition;
+use marquee_services::operations::setup::checks::SetupChecker;
 
 use crate::App;
 
@@ -10,6 +11,11 @@ use crate::App;
 pub struct HealthBoard(pub(crate) operations::HealthBoard);
 
 impl HealthBoard {
+    /// See [`operations::HealthBoard::set_setup_checker`].
+    pub fn set_setup_checker(&self, checker: SetupChecker) {
+        self.0.set_setup_checker(checker);
+    }
+
     /// See [`operations::HealthBoard::publish`](marquee_services::operations::HealthBoard::publish).
     pub fn publish(&self, app: &App, conditions: Vec<Condition>, last_backup_ms: Option<u64>) {
         self.0.publish(app, conditions, last_backup_ms);
