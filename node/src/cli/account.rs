@@ -39,7 +39,7 @@ pub(super) fn create(
     let wrong = |what: &str, error: &dyn std::error::Error| CliError::usage(format!("{what}: {error}"));
     let email: EmailAddress = wanted.email.parse().map_err(|error| wrong("--email", &error))?;
     let name: PersonName = wanted.name.parse().map_err(|error| wrong("--name", &error))?;
-    let password = Password::new(&read_password(password_stdin)?);
+    let password = parse_password(&read_password(password_stdin)?, &email).map_err(CliError::new)?;
     let roles: Roles = wanted.roles.iter().copied().collect();
     let made =
         create_on_stopped_node(settings, NewAccount { email, password, name, zip: None }, roles, None)?;
@@ -59,6 +59,15 @@ pub(super) fn create(
         ));
     }
     Ok(ExitCode::SUCCESS)
+}
+
+/// Returns the password if an account with this e-mail address may have it.
+pub(super) fn parse_password(text: &str, email: &EmailAddress) -> Result<Password, String> {
+    let password = Password::new(text);
+    let advice = "the password is not accepted. Use 8 to 256 characters, and avoid the e-mail address and common \
+                  passwords such as password1";
+    password.validate_for_email(email).map_err(|_invalid| advice.to_owned())?;
+    Ok(password)
 }
 
 /// Opens the node's data directory, creating it if needed, and adds the account. `mode` is for a new directory.

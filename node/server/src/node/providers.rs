@@ -28,7 +28,7 @@ use super::OpenError;
 const SANDBOX_URL: &str = "http://127.0.0.1:8081";
 
 /// Checks that the client of every provider can be built from `settings`. Reads the secrets, but connects to
-/// nothing.
+/// nothing. Call it inside a Tokio runtime, which the SMTP connection pool needs.
 pub fn check_providers(settings: &Settings) -> Result<(), OpenError> {
     ProviderBuilder::new(settings).map(drop)
 }

@@ -11,7 +11,7 @@ use marquee_cluster::settings::{OfflineChange, SettingsFile};
 use marquee_config::{Payments, Settings};
 use marquee_http::monitor::forget_backups;
 use marquee_ledger::BookingNumber;
-use marquee_replication::{Store, StoreOptions};
+use marquee_replication::{Store, StoreError, StoreOptions};
 use marquee_server::backup::probe_archive;
 use marquee_server::generated_files::NodeUser;
 use marquee_server::go_live::{GoLiveError, RemovalPlan, StoppedNode};
@@ -25,6 +25,8 @@ use super::{CliError, backup, build_runtime, format_error_chain, load_settings, 
 
 const PACKAGE_DATA_DIR: &str = "/var/lib/marquee";
 const PACKAGE_BACKUP_DIR: &str = "/var/backups/marquee";
+const NODE_RUNNING: &str = "nothing was changed, because the node is running. Stop it, for example with \
+    `systemctl stop marquee`, and run this command again";
 const TOUCHED_WARNING: &str = "These imported orders were scanned or changed in Marquee, and old barcodes that stopped \
     working stay invalid. Their scans, transfers, cancellations and refunds stay. Exchanges are deleted with their \
     new tickets: the price of such an order's invalid tickets becomes an open balance, less any refund that was \
@@ -84,7 +86,8 @@ fn run_interactively(settings: &Settings, args: &GoLiveArgs) -> Result<ExitCode,
             return Err(live_keys_missing(&args.config));
         }
         let answers = LivePayments::ask(payments)?;
-        check_providers(&answers.plan(settings, &args.config)?.settings)?;
+        let planned = answers.plan(settings, &args.config)?;
+        build_runtime()?.block_on(async { check_providers(&planned.settings) })?;
         live_payments = Some(answers);
     }
     if let Some(orders) = previewed {
@@ -160,7 +163,10 @@ fn with_stopped_node<T>(
     let membership = load_membership(settings, &SecretFiles::new(options.key.as_ref()))?;
     let has_parity = !is_replicated_elsewhere(settings, membership.as_deref());
     build_runtime()?.block_on(async {
-        let store = Store::open(StoreOptions { has_parity, ..options })?;
+        let store = match Store::open(StoreOptions { has_parity, ..options }) {
+            Err(StoreError::InUse { .. }) => return Err(CliError::new(NODE_RUNNING)),
+            opened => opened?,
+        };
         let node = StoppedNode::new(&store, membership.as_deref());
         let result = work(&node).await;
         node.close().await;

@@ -3,7 +3,7 @@
 use std::fmt;
 use std::str::FromStr;
 
-use marquee_search::places::{Locality, PlaceResolver, Point, UnknownPlace};
+use marquee_search::places::{Locality, PlaceResolver, Point};
 
 /// A node's location, from the built-in table of places or from coordinates.
 #[derive(Debug, Clone)]
@@ -35,13 +35,20 @@ impl FromStr for NodeLocation {
                 .ok_or("the latitude must be from -90 to 90, and the longitude from -180 to 180")?;
             return Ok(Self { point, label: None, alternatives: Vec::new() });
         }
-        let resolved = PlaceResolver::default().resolve(text, &()).map_err(|error| error.to_string())?;
+        let resolved = PlaceResolver::default().resolve(text, &()).map_err(|_unknown| unknown_place(text))?;
         Ok(Self {
-            point: resolved.place.point.ok_or_else(|| UnknownPlace::City.to_string())?,
+            point: resolved.place.point.ok_or_else(|| unknown_place(text))?,
             label: Some(resolved.place.label()),
             alternatives: resolved.others.iter().map(Locality::label).collect(),
         })
     }
+}
+
+fn unknown_place(text: &str) -> String {
+    format!(
+        "{text:?} is not a known city or postal code. Check the spelling, or enter a larger city nearby (Munich), a \
+         postal code with its country (10115 DE), or the latitude and longitude (48.14,11.58)"
+    )
 }
 
 impl fmt::Display for NodeLocation {

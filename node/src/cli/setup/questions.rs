@@ -56,13 +56,7 @@ pub(super) fn operator_email(args: &InitArgs) -> Result<EmailAddress, CliError> 
 
 /// Returns a valid password. A typed one is asked for again, so that the other answers are not lost.
 pub(super) fn operator_password(args: &InitArgs, email: &EmailAddress) -> Result<Password, CliError> {
-    let validate = |text: &str| {
-        let password = Password::new(text);
-        match password.validate_for_email(email) {
-            Ok(()) => Ok(password),
-            Err(error) => Err(format!("the operator's password is not accepted: {error}")),
-        }
-    };
+    let validate = |text: &str| account::parse_password(text, email);
     if args.password_stdin {
         return validate(&account::read_password(true)?).map_err(CliError::usage);
     }

@@ -1,6 +1,7 @@
 //! From nothing to live with the answers to the commands' questions, and without editing a file.
 
 use std::fs;
+use std::net::TcpListener;
 use std::os::unix::net::UnixDatagram;
 use std::process::{Output, Stdio};
 
@@ -41,7 +42,8 @@ async fn answers_on_a_terminal_lead_from_nothing_to_live() {
     let init =
         format!("init --data-dir '{data}' --cluster-listen {} --monitor 127.0.0.1:0", node.cluster_address);
     let answers = format!("not a URL\n{}\nXqzzyville\nParis\n{OPERATOR}\n", node.url);
-    assert!(expect_success(&run_on_terminal(&node, &init, &answers).await).contains("/cluster/setup"));
+    let asked = expect_success(&run_on_terminal(&node, &init, &answers).await);
+    assert!(asked.contains("48.14,11.58") && asked.contains("/cluster/setup"), "{asked}");
     let written = fs::read_to_string(node.config()).unwrap();
     assert!(written.contains("location = { lat = 48."), "{written}");
 
@@ -50,6 +52,13 @@ async fn answers_on_a_terminal_lead_from_nothing_to_live() {
     let guest = Client::new(&node.url);
     let venue = TestVenue::open_with_price(&guest.sign_in(OPERATOR, PASSWORD).await, 0).await;
     guest.post("/v1/bookings", &order_body(&venue.hold(&guest, 2).await, "hosted")).await.expect_status(201);
+    // Going live builds the SMTP client, which needs no response from this server.
+    let smtp = TcpListener::bind("127.0.0.1:0").unwrap();
+    let servers = format!("cluster.mail.servers=[{{ url = 'smtp://{}' }}]", smtp.local_addr().unwrap());
+    let set = ["cluster", "settings", "set", "cluster.mail.from=tickets@example.org", servers.as_str()];
+    expect_success(&node.run(&set).await);
+    node.wait_for_settings(2).await;
+    expect_failure(&node.run(&["go-live"]).await, "the node is running. Stop it");
     running.terminate().unwrap();
 
     let go_live = "go-live --without-archive";
@@ -72,9 +81,9 @@ async fn answers_on_a_terminal_lead_from_nothing_to_live() {
     let guest = Client::new(&node.url);
     assert_eq!(venue.count_seats(&guest, "booked").await, 0);
 
-    node.wait_for_settings(2).await;
+    node.wait_for_settings(3).await;
     // A further change starts from the directory's settings, so they must have the answer too.
     expect_success(&node.run(&["cluster", "settings", "set", "cluster.selling.hold=8m"]).await);
-    let shown = node.wait_for_settings(3).await;
+    let shown = node.wait_for_settings(4).await;
     assert!(shown.contains("gateway = \"none\""), "{shown}");
 }
