@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use clap::Args;
 use clap::builder::ArgPredicate;
+use jiff::Timestamp;
 use marquee_cluster::settings::SettingsFile;
 use marquee_config::Settings;
 use marquee_ledger::plural::counted;
@@ -88,6 +89,8 @@ impl TargetArgs {
 #[derive(Serialize)]
 struct RestoreOutput<'c> {
     data_dir: String,
+    /// The time at which the restored history ends.
+    restored_until: String,
     lost: Vec<String>,
     /// Whether the node replaces the old cluster.
     confirmed: bool,
@@ -122,9 +125,11 @@ pub(super) fn run(arguments: RestoreArgs) -> Result<ExitCode, CliError> {
         .config
         .as_deref()
         .map_or_else(|| ConnectionOptions::for_data_dir(&store.data_dir), ConnectionOptions::local);
+    let until = Timestamp::from_second(i64::try_from(restored.until_ms / 1_000)?)?;
     if !json {
         print_decisions(&decisions);
         output::text(&options.complete(&format_contents(&contents, &data_dir)));
+        output::text(&format_age(until, Timestamp::now(), target.recovery_file.is_some()));
     }
     let confirmed = replace_cluster || prompt::ask(QUESTION)?;
     if confirmed {
@@ -134,6 +139,7 @@ pub(super) fn run(arguments: RestoreArgs) -> Result<ExitCode, CliError> {
         let lost = restored.lost.iter().map(ToString::to_string).collect();
         output::json(&RestoreOutput {
             data_dir,
+            restored_until: until.to_string(),
             lost,
             confirmed,
             contents: &contents,
@@ -195,6 +201,22 @@ fn format_contents(contents: &RestoredContents, data_dir: &str) -> String {
     text
 }
 
+fn format_age(until: Timestamp, now: Timestamp, has_recovery_file: bool) -> String {
+    let minutes = (now.as_second() - until.as_second()).max(0) / 60;
+    let age = match minutes {
+        ..120 => counted(minutes, "minute", "minutes"),
+        120..2_880 => counted(minutes / 60, "hour", "hours"),
+        _ => counted(minutes / 1_440, "day", "days"),
+    };
+    let advice = if has_recovery_file {
+        "If the cluster ran after that time, this recovery file may name a former archive. Do not replace the cluster \
+         before you have looked for a newer file.\n"
+    } else {
+        ""
+    };
+    format!("\nTHE RESTORED DATA IS {} OLD. It ends at {until}.\n{advice}\n", age.to_uppercase())
+}
+
 fn format_steps(restored: &RestoreSummary, is_confirmed: bool) -> String {
     let mut steps = vec![
         "Check the data with `marquee ledger verify`.".to_owned(),
@@ -219,12 +241,26 @@ fn format_steps(restored: &RestoreSummary, is_confirmed: bool) -> String {
             "Restart any edge nodes with a credential from `marquee cluster edge-credential create restored`.".to_owned(),
         );
     } else if restored.cluster.is_some() {
-        note = "The backup knows no other node. Any edge node needs a new credential. If a box office joined later, \
+        note = "The restored data lists no other node. Any edge node needs a new credential. If a box office joined later, \
                 re-enroll it before the last step, starting with `marquee cluster token --box-office`.\n";
     }
     steps.push(FIRST_STEP.trim_end().to_owned());
     format!(
-        "Sales made after the backup are missing, so online sales are paused. Tills keep working.\n{}{note}",
+        "Later sales may be missing, so online sales are paused. Tills keep working.\n{}{note}",
         number_steps(&steps)
     )
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_age_of_the_data_has_a_readable_unit() {
+        let until: Timestamp = "2027-01-04T09:30:00Z".parse().unwrap();
+        for (now, age) in [("04T09:29", "0 MINUTES"), ("04T12:45", "3 HOURS"), ("09T10:00", "5 DAYS")] {
+            let text = format_age(until, format!("2027-01-{now}:00Z").parse().unwrap(), true);
+            assert!(text.contains(&format!("IS {age} OLD. It ends at 2027-01-04T09:30:00Z.")), "{text}");
+        }
+    }
 }

@@ -107,6 +107,8 @@ pub struct RestoreSummary {
     pub node: NodeId,
     /// The name of the newly started cluster, or `None` for a standalone node.
     pub cluster: Option<String>,
+    /// The time at which the restored history ends, in Unix milliseconds.
+    pub until_ms: u64,
     /// Each group's audit result from backup time.
     pub found: GroupAudits,
     /// The former cluster's other nodes, which are now locked out.
@@ -139,6 +141,11 @@ pub trait RestoreSource {
     /// Restores the groups, which must include the directory's, and the images into `target`. The node in the
     /// returned header must be each group's only voter, and no group's time may advance.
     fn load(&self, target: &RestoreTarget<'_>) -> Result<LoadedGroups, RestoreBackupError>;
+
+    /// Returns the time at which the restored history ends, in Unix milliseconds. `None` means the time of the backup.
+    fn until_ms(&self) -> Option<u64> {
+        None
+    }
 
     /// Returns the known irreversible decisions, including all that were made after `restored`.
     fn decisions(&self, _restored: &RestoredPositions) -> Result<DecisionList, RestoreBackupError> {
@@ -324,9 +331,19 @@ fn build_data_dir(
         let directory = directory::Snapshot::new(&state, &DIRECTORY_GROUP.table_prefix());
         SettingsFile::new(&options.data_dir, &files).restore(&directory, &keys.secret("requests")?)?;
     }
-    let BackupPreamble { node, cluster, .. } = beginning;
-    let summary =
-        RestoreSummary { node, cluster, found, lost: members, missing, stale, resolved_moves, problems };
+    let BackupPreamble { node, cluster, made_ms, .. } = beginning;
+    let until_ms = source.until_ms().unwrap_or(made_ms);
+    let summary = RestoreSummary {
+        node,
+        cluster,
+        until_ms,
+        found,
+        lost: members,
+        missing,
+        stale,
+        resolved_moves,
+        problems,
+    };
     Ok((summary, report))
 }
 

@@ -204,6 +204,10 @@ impl RestoreSource for ArchiveSource {
         })
     }
 
+    fn until_ms(&self) -> Option<u64> {
+        Some(self.chosen.coverage.until_ms.min(self.point.until_ms.unwrap_or(u64::MAX)))
+    }
+
     fn decisions(&self, restored: &RestoredPositions) -> Result<DecisionList, RestoreBackupError> {
         Ok(self.runtime.block_on(self.store.read_decisions(restored))?)
     }
