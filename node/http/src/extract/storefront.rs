@@ -45,6 +45,9 @@ impl FromRequestParts<App> for StorefrontUrl {
 }
 
 impl StorefrontUrl {
+    /// The path of [`Self::payment_return_url`].
+    pub const PAYMENT_RETURN_PREFIX: &'static str = "/payment-return/";
+
     pub(crate) fn for_request(app: &App, uri: &Uri, headers: &HeaderMap) -> Self {
         match seller_hosts::from_headers(headers) {
             Some(host) => Self(host.url),
@@ -73,6 +76,6 @@ impl StorefrontUrl {
 
     /// Returns the URL prefix for a buyer who returns from the gateway, and may have no cookie; append an order id.
     pub fn payment_return_url(&self) -> String {
-        [self.0.as_str(), "/payment-return/"].concat()
+        [self.0.as_str(), Self::PAYMENT_RETURN_PREFIX].concat()
     }
 }

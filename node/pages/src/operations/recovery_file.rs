@@ -54,7 +54,7 @@ impl RecoveryStep {
             description,
             is_outdated: matches!(status, Outdated(_)),
             is_available: !matches!(status, NoArchive | Unavailable(_)),
-            has_second_factor: context.account()?.roles.has_second_factor(),
+            has_second_factor: context.has_second_factor().await,
         })
     }
 }

@@ -3,6 +3,7 @@
 use askama::Template;
 use axum::response::Response;
 use marquee_cluster::payments::payment_mode::PaymentMode;
+use marquee_cluster::recovery::paused_sales::restore_point_ms;
 use marquee_config::GatewayKind;
 use marquee_http::monitor::last_backup_time;
 use marquee_http::{App, routes};
@@ -22,6 +23,8 @@ struct SetupPage {
     frame: PageLayout,
     steps: Vec<SetupStep>,
     recovery: RecoveryStep,
+    /// Whether online sales are paused after a restore.
+    has_paused_sales: bool,
 }
 
 struct SetupStep {
@@ -50,7 +53,10 @@ pub(crate) async fn show_checklist(page_context: PageContext) -> Result<Response
         ok_within_timeout(operators_without_second_factor(page_context.app.replica.context())).await;
     let steps = build_steps(&page_context.app, PaymentMode::from_record(&record), unprotected.as_deref())?;
     let recovery = RecoveryStep::load(&page_context).await?;
-    page_context.render(&SetupPage { frame: page_context.layout(NavItem::Cluster), steps, recovery })
+    let restore_point = ok_within_timeout(Box::pin(restore_point_ms(&page_context.app.replica))).await;
+    let has_paused_sales = restore_point.flatten().is_some();
+    let frame = page_context.layout(NavItem::Cluster);
+    page_context.render(&SetupPage { frame, steps, recovery, has_paused_sales })
 }
 
 /// `unprotected` lists the operators without a second factor, if that is known.

@@ -19,6 +19,7 @@ pub(crate) struct OrganizationContext {
     pub(crate) caller: RequestContext,
     /// The organization as it was when the request arrived.
     pub(crate) record: Arc<Organization>,
+    has_second_factor: bool,
 }
 
 impl OrganizationContext {
@@ -26,7 +27,8 @@ impl OrganizationContext {
         let caller = organizer.context();
         caller.refuse_api_key()?;
         let record = use_cases::load(&caller, organizer.grant.organization, Permission::View).await?;
-        Ok(Self { organizer, caller, record })
+        let has_second_factor = caller.has_second_factor().await;
+        Ok(Self { organizer, caller, record, has_second_factor })
     }
 
     /// Like [`load`](Self::load), for a submission. Rejects a form that was opened for another organization.
@@ -66,7 +68,7 @@ impl OrganizationContext {
         mut group: FieldGroup,
         form_state: &FormState,
     ) -> FormView {
-        group.fields.extend(form_state.code_field(&self.organizer.localizer, &self.caller));
+        group.fields.extend(form_state.code_field(&self.organizer.localizer, self.has_second_factor));
         groups.extend((!group.fields.is_empty()).then_some(group));
         self.form(action, groups, form_state).without_code()
     }

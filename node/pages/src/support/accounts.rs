@@ -89,7 +89,7 @@ pub(super) async fn find_account(
         Some(account) => Some(Box::pin(build_view(&page_context, &account, before)).await),
         None => None,
     };
-    let needs_code = by.roles.has_second_factor();
+    let needs_code = page_context.context().has_second_factor().await;
     page_context.render(&AccountsPage {
         frame: page_context.layout(NavItem::Support),
         search: email,

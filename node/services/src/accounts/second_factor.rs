@@ -21,7 +21,7 @@ use crate::messaging::queueing::queue_messages;
 
 /// The account of the access tokens that local commands sign with a node's keys. It does not exist.
 pub const LOCAL_OPERATOR: AccountId = AccountId(0);
-/// How long [`confirm`] waits for the account of a session that has no second factor.
+/// How long [`is_enrolled`] waits for the account of a session that has no second factor.
 const LOOKUP_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// The state of an account's two-factor authentication.
@@ -166,6 +166,18 @@ impl AccountService<'_> {
     }
 }
 
+/// Returns whether the caller's account has a second factor. The token may predate an enrollment that this node has not
+/// learned of yet, or has forgotten in a restart.
+#[compile_once]
+pub(crate) async fn is_enrolled(replica: &Replica, by: &Claims) -> Result<bool, Failure> {
+    if by.roles.has_second_factor() {
+        return Ok(true);
+    }
+    let lookup = tokio::time::timeout(LOOKUP_TIMEOUT, replica.context().account(replica.id(), by.account));
+    let account = lookup.await.unwrap_or(Err(Failure::Overloaded))?;
+    Ok(account.is_some_and(|account| account.has_second_factor))
+}
+
 /// Uses up a code to confirm a sensitive change. Passes if the caller has no second factor. Works with a replica of
 /// any group. `key` may be the key of the change itself.
 ///
@@ -177,16 +189,11 @@ pub async fn confirm(replica: &Replica, request: ChangeRequest<'_>) -> Result<()
     if by.account == LOCAL_OPERATOR {
         return Ok(());
     }
-    if !by.roles.has_second_factor() {
-        // The token may predate an enrollment that this node has not learned of yet.
-        let lookup =
-            tokio::time::timeout(LOOKUP_TIMEOUT, replica.context().account(replica.id(), by.account));
-        match lookup.await.unwrap_or(Err(Failure::Overloaded)) {
-            Ok(Some(account)) if account.has_second_factor => {}
-            // Operators without a second factor must still be able to repair a cluster.
-            Err(failure) if !by.roles.may_act_as(Role::Operator) => return Err(failure.into()),
-            Ok(_) | Err(_) => return Ok(()),
-        }
+    match is_enrolled(replica, by).await {
+        Ok(true) => {}
+        // Operators without a second factor must still be able to repair a cluster.
+        Err(failure) if !by.roles.may_act_as(Role::Operator) => return Err(failure.into()),
+        Ok(false) | Err(_) => return Ok(()),
     }
     let code = require_code(code)?;
     match submit(replica, by.account, Some(key_for_code(key, code)), SecondFactorAction::Confirm(code)).await

@@ -38,19 +38,22 @@ pub(crate) fn check_origins(role: MemberRole, origins: &mut Vec<String>, faults:
 /// `invalid` unless the method is `hosted`, and the caller is a Website key that allows the URL's origin.
 pub fn prefix_for(context: &RequestContext, method: &str, url: &str) -> Result<String, Problem> {
     let prefix = match &context.website {
-        None => Err("requires an API key with the role website"),
+        None => Err("requires an API key with the role website".to_owned()),
         // With other methods, Stripe adds the payment's client secret to the URL.
-        Some(_) if method != "hosted" => Err("requires the method hosted"),
+        Some(_) if method != "hosted" => Err("requires the method hosted".to_owned()),
         Some(website) => prefix_within(&website.return_origins, url),
     };
-    prefix.map_err(|reason| Problem::invalid("/payment/return_url", reason))
+    prefix.map_err(|reason| Problem::invalid("/payment/return_url", &reason))
 }
 
-fn prefix_within(origins: &[String], url: &str) -> Result<String, &'static str> {
+fn prefix_within(origins: &[String], url: &str) -> Result<String, String> {
     let (origin, rest) =
         split_url(url).ok_or("must be a short, percent-encoded HTTP or HTTPS URL without a fragment")?;
     if !origins.contains(&origin) {
-        return Err("must have one of the API key's return_origins");
+        let allowed = if origins.is_empty() { "it has none".to_owned() } else { origins.join(", ") };
+        return Err(format!(
+            "has the origin {origin}, which is not among the API key's return_origins: {allowed}"
+        ));
     }
     let separator = if rest.contains('?') { '&' } else { '?' };
     Ok(format!("{origin}{rest}{separator}booking="))
@@ -89,6 +92,11 @@ mod tests {
         let prefix = |url: &str| prefix_within(&["https://cinema.example".to_owned()], url);
         assert_eq!(prefix("https://Cinema.example:443").unwrap(), "https://cinema.example/?booking=");
         assert_eq!(prefix("https://cinema.example/a?b=1").unwrap(), "https://cinema.example/a?b=1&booking=");
+        let error = prefix("http://other.example:81/a").unwrap_err();
+        assert!(
+            error.contains("http://other.example:81,") && error.ends_with(": https://cinema.example"),
+            "{error}"
+        );
         for url in [
             "http://cinema.example/",
             "https://cinema.example:8443/",

@@ -347,6 +347,13 @@ impl RequestContext {
         Ok(())
     }
 
+    /// Returns whether the caller's account has a second factor, so that a form must ask for a code. Returns `false` if
+    /// that is unknown.
+    pub async fn has_second_factor(&self) -> bool {
+        let Some(claims) = &self.claims else { return false };
+        second_factor::is_enrolled(self.replica(), claims).await.unwrap_or(false)
+    }
+
     pub(crate) fn change_request(&self, key: Option<RequestKey>) -> Result<ChangeRequest<'_>, Problem> {
         Ok(ChangeRequest { by: self.account()?, key, code: self.code.as_deref() })
     }

@@ -90,6 +90,8 @@ pub enum ConditionKind {
     AlertsOff,
     /// The amount is the number of operators of a live installation who have no second factor.
     SecondFactorMissing,
+    /// The cluster settings in the last downloaded recovery file, such as the archive's, have changed.
+    RecoveryFileOutdated,
     /// A box office needs a certificate for the URL in the subject, which is not its staff URL.
     StaffUrlMissing,
     /// A full node has not ordered a box office's certificate. The subject is the reason.
@@ -125,6 +127,7 @@ impl ConditionKind {
             Self::ArchiveNone => ("archive-none", "finding-archive-none"),
             Self::AlertsOff => ("alerts-off", "finding-alerts-off"),
             Self::SecondFactorMissing => ("second-factor-missing", "finding-second-factor-missing"),
+            Self::RecoveryFileOutdated => ("recovery-file-outdated", "finding-recovery-file-outdated"),
             Self::PaymentsRejected => ("payments-rejected", "finding-payments-rejected"),
             Self::CardTesting => ("card-testing", "finding-card-testing"),
             Self::WebhooksMissed => ("webhooks-missed", "finding-webhooks-missed"),

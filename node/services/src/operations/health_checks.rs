@@ -76,6 +76,7 @@ pub(super) fn classify(code: &str) -> (&'static str, &'static str) {
         "node-drained" => (NOTICE, "advice-rejoin"),
         "alerts-off" => (NOTICE, "advice-alerts"),
         "second-factor-missing" => (WARNING, "advice-second-factor"),
+        "recovery-file-outdated" => (WARNING, "advice-recovery-file"),
         "backup-old" | "backup-none" => (NOTICE, "advice-backup"),
         "two-voters" | "single-replica" => (NOTICE, "advice-add-node"),
         "unbalanced" => (NOTICE, "advice-rebalance"),

@@ -10,14 +10,18 @@ use marquee_compile_once::compile_once;
 use marquee_config::{RecoveryFile, RecoveryFileError};
 use marquee_ledger::AccountId;
 use marquee_state::accounts::{EmailAddress, Password, Role};
+use marquee_state::directory::DIRECTORY_GROUP;
 use marquee_state::messages::{Command, DirectEmail, DirectSubject};
 use marquee_state::sandbox::RECOVERY_FILE_RECORD;
 use serde::{Deserialize, Serialize};
+use tokio::time::timeout;
 
+use super::alerts::QUERY_TIMEOUT;
 use super::operator_accounts::find_operators;
+use super::{Condition, ConditionKind};
 use crate::accounts::use_cases::reauthenticate;
 use crate::messaging::queueing::account_contact;
-use crate::{Problem, RequestContext, kinds};
+use crate::{NodeServices, Problem, RequestContext, kinds};
 
 /// Whether the operators have a recovery file that can restore this cluster.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -83,6 +87,27 @@ pub async fn read_status(context: &RequestContext) -> Result<RecoveryFileStatus,
         Some(last) if last.matches(&current) => RecoveryFileStatus::Current(last.at_ms),
         Some(last) => RecoveryFileStatus::Outdated(last.at_ms),
     })
+}
+
+/// Reports a downloaded file whose cluster settings have changed, because it may no longer open the current archive. An
+/// older configuration of the node loses no data. Only the directory's leader reports, so that the warning appears once.
+pub(super) async fn report_outdated(services: &dyn NodeServices) {
+    let node = services.replica().context();
+    let now_ms = services.replica().clock_ms();
+    let mut is_outdated = false;
+    if node.home_client.is_leader(DIRECTORY_GROUP) {
+        // Without a response, the last report stands.
+        let Ok(Ok(record)) = timeout(QUERY_TIMEOUT, node.named_record(RECOVERY_FILE_RECORD)).await else {
+            return;
+        };
+        if let Ok(last) = serde_json::from_slice::<LastDownload>(&record.value)
+            && let Ok(file) = collect(node)
+        {
+            is_outdated = last.cluster_hash != LastDownload::new(node, &file, now_ms).cluster_hash;
+        }
+    }
+    let kind = ConditionKind::RecoveryFileOutdated;
+    services.health().report(kind, Vec::from_iter(is_outdated.then(|| Condition::new(kind, now_ms))));
 }
 
 /// Returns the text of this node's recovery file, and e-mails every operator.

@@ -1,7 +1,10 @@
 //! The forms of the operator's setup, on a cluster with replicated settings.
 
-use marquee_config::GatewayKind;
+use std::path::Path;
+
+use marquee_config::{GatewayKind, SettingsSource};
 use marquee_mail::MailCatcher;
+use marquee_state::accounts::{Role, Roles, SessionId};
 use serde_json::json;
 
 use super::administration::PASSWORD;
@@ -81,6 +84,41 @@ async fn set_up_email(operator: &mut Browser<'_>, cluster: &TestCluster) {
     assert!(catcher.messages().iter().any(|message| message.to == ["ann@example.org"]));
 }
 
+/// Downloads the recovery file and moves the archive, with a token that predates the second factor.
+async fn outdate_recovery_file(
+    operator: &mut Browser<'_>,
+    cluster: &TestCluster,
+    folder: &Path,
+    codes: &[String],
+) {
+    const DOWNLOAD: &str = "/operator/recovery-file";
+    let app = cluster.app(1).clone();
+    let config = app.settings().storage.data_dir.join("node.toml");
+    app.replica.context().set_settings_source(SettingsSource::load(&config).unwrap());
+    let now_ms = app.now_ms();
+    let account = app.tokens.check(cluster.operator_token(), now_ms).unwrap().account;
+    let roles = Roles::default().with(Role::Operator);
+    let (token, _claims) = app.tokens.issue(account, SessionId::random(now_ms), roles, now_ms);
+    operator.cookies.insert("marquee_access".to_owned(), token);
+
+    let page = operator.get(DOWNLOAD).await;
+    assert!(body_text(&page).contains("download-recovery-file"), "{page:?}");
+    let fields = [("current_password", PASSWORD), ("code", codes[0].as_str())];
+    assert_eq!(operator.submit_once(&page, DOWNLOAD, &fields).await.status, 200);
+    let page = operator.get(ARCHIVE).await;
+    assert!(body_text(&page).contains(r#"name="code""#), "{page:?}");
+    assert!(!body_text(&page).contains("recovery-file-needed"), "{page:?}");
+
+    let moved = folder.join("moved").display().to_string();
+    let fields = [("location", moved.as_str()), ("code", codes[1].as_str())];
+    assert_eq!(operator.submit_once(&page, ARCHIVE, &fields).await.status, 303);
+    assert!(body_text(&operator.get(ARCHIVE).await).contains("recovery-file-needed"));
+    wait_for_response(cluster, "/v1/cluster", |status| {
+        status["findings"].to_string().contains("recovery-file-outdated")
+    })
+    .await;
+}
+
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn forms_change_the_settings_and_going_live_needs_a_second_factor() {
     let cluster = open_cluster().await;
@@ -107,7 +145,7 @@ async fn forms_change_the_settings_and_going_live_needs_a_second_factor() {
     let rejected = operator.submit(&page, PAYMENTS, &[("gateway", "none")]).await;
     assert_eq!(invalid_fields(&rejected), ["gateway"]);
     let bearer = format!("Bearer {}", cluster.operator_token());
-    let (code, _recovery) = enroll(address, &bearer, PASSWORD, app.now_ms()).await;
+    let (code, recovery_codes) = enroll(address, &bearer, PASSWORD, app.now_ms()).await;
     let warned = operator.submit(&page, PAYMENTS, &[("gateway", "none")]).await;
     assert!(body_text(&warned).contains("ends test mode for good"), "{}", body_text(&warned));
     let digest = field_value(&warned, "confirmed_warnings");
@@ -116,6 +154,7 @@ async fn forms_change_the_settings_and_going_live_needs_a_second_factor() {
     assert_eq!(app.settings().cluster.payments.gateway, GatewayKind::Sandbox);
     assert_eq!(operator.submit(&page, PAYMENTS, &fields).await.status, 303);
     assert!(app.settings().cluster.payments.is_off());
+    Box::pin(outdate_recovery_file(&mut operator, &cluster, folder.path(), &recovery_codes)).await;
     cluster.stop_all().await;
 }
 

@@ -107,6 +107,12 @@ async fn a_website_key_sells_its_own_events_and_returns_the_buyer() {
     let returned = show.get(&url[url.find("/payment-return/").unwrap()..], &[]).await;
     let page = show.get(returned.header("location"), &[]).await;
     assert!(page.status == 200 && body_text(&page).contains("How to get your tickets"), "{page:?}");
+    assert!(body_text(&page).contains("payment-pending"), "{page:?}");
+    let other = show.get(&format!("/bookings/{id}?back=yes"), &[]).await;
+    assert!(!body_text(&other).contains("payment-pending"), "this buyer returns to the website");
+    let declined = show.book(&show.hold(&[2]).await, "card_declined").await.json();
+    let page = show.get(&format!("/bookings/{}?back=yes", declined["id"].as_str().unwrap()), &[]).await;
+    assert!(body_text(&page).contains("The payment did not go through"), "{page:?}");
     show.close().await;
 }
 

@@ -263,6 +263,8 @@ finding-alerts-off = Niemand erhält E-Mails über Probleme, weil { $subject ->
 advice-continuous-backup = Setzen Sie `cluster.archive.location`. Die Schritte stehen in der Installationsanleitung.
 finding-second-factor-missing = Betreiber ohne Zwei-Faktor-Authentifizierung: { $amount }. Schon ihr Passwort gibt Zugriff auf alle Einstellungen und Bestellungen.
 advice-second-factor = Lassen Sie sie diese unter `/account/two-factor` einschalten. Die Seite `/cluster/setup` nennt die Konten.
+finding-recovery-file-outdated = Die Wiederherstellungsdatei ist veraltet, weil sich das Archiv oder andere Einstellungen darin geändert haben. Eine Wiederherstellung damit kann fehlschlagen oder alle späteren Verkäufe auslassen.
+advice-recovery-file = Laden Sie unter `/operator/recovery-file` eine neue herunter und ersetzen Sie jede Kopie der alten.
 advice-alerts = { $subject ->
     [operator] Stoppen Sie den Knoten und führen Sie `marquee account create --email EMAIL --name NAME --role operator` aus.
    *[server] Setzen Sie `cluster.mail.from` und `cluster.mail.servers` und testen Sie beides mit `marquee mail check --to EMAIL`.
@@ -321,8 +323,9 @@ recovery-file-text = Wenn Sie diesen Server verlieren, genügen diese Datei und 
 recovery-file-no-archive = Richten Sie zuerst das Archiv ein.
 recovery-file-unavailable = Die Datei kann nicht erstellt werden: { $reason }
 recovery-file-missing = Die Datei wurde noch nicht heruntergeladen.
-recovery-file-outdated = Die Datei vom { $time } ist veraltet, weil sich die Einstellungen des Archivs oder die Konfiguration dieses Knotens geändert haben. Laden Sie sie erneut herunter.
+recovery-file-outdated = Die Datei vom { $time } ist veraltet, weil sich die Einstellungen des Archivs oder die Konfiguration dieses Knotens geändert haben. Laden Sie sie erneut herunter, denn einer Wiederherstellung mit der alten Datei können alle späteren Verkäufe fehlen.
 recovery-file-current = Die Datei vom { $time } ist aktuell.
+recovery-file-started = Der Download beginnt. Bewahren Sie die Datei auf einem anderen Rechner auf.
 recovery-file-needs-code = Schalten Sie zum Herunterladen die Zwei-Faktor-Authentifizierung ein.
 recovery-file-warning = Wer diese Datei hat, kann alle Daten lesen und das Archiv löschen. Alle Betreiber erhalten eine E-Mail über den Download.
 recovery-file-download = Wiederherstellungsdatei herunterladen
@@ -361,6 +364,7 @@ test-mode = Testmodus.
 test-mode-text = Jeder Verkauf ist ein Test und wird gelöscht.
 test-mode-sale = TEST: Verkauf wird gelöscht
 launch-welcome = Ihre Website läuft, verkauft aber noch nichts
+launch-sales-paused = Der Online-Verkauf ist nach einer Wiederherstellung pausiert. Um ihn wieder zu öffnen, führen Sie `marquee payments reconcile --plan` aus und folgen Sie den ausgegebenen Schritten.
 launch-lead = Diese Schritte führen zum ersten echten Verkauf. Änderungen wirken ohne Neustart.
 launch-open = Einrichten
 launch-not-editable = Dieser Knoten liest diese Einstellungen aus seiner Konfigurationsdatei. Führen Sie in einem Cluster „marquee cluster settings adopt“ aus, um sie hier zu ändern.

@@ -260,6 +260,8 @@ finding-alerts-off = Nobody is e-mailed about problems, because { $subject ->
 advice-continuous-backup = Set `cluster.archive.location`. The deployment guide has the steps.
 finding-second-factor-missing = Operators without two-factor authentication: { $amount }. Their password alone gives access to all settings and orders.
 advice-second-factor = Have them turn it on at `/account/two-factor`. The page `/cluster/setup` lists them.
+finding-recovery-file-outdated = The recovery file is out of date, because the archive or other settings in it have changed. A restore with it may fail, or lack all later sales.
+advice-recovery-file = Download a new one at `/operator/recovery-file`, and replace every copy of the old one.
 advice-alerts = { $subject ->
     [operator] Stop the node, and run `marquee account create --email EMAIL --name NAME --role operator`.
    *[server] Set `cluster.mail.from` and `cluster.mail.servers`, and test them with `marquee mail check --to EMAIL`.
@@ -318,8 +320,9 @@ recovery-file-text = If you lose this server, this file and the archive are all 
 recovery-file-no-archive = Set up the archive first.
 recovery-file-unavailable = The file cannot be created: { $reason }
 recovery-file-missing = Nobody has downloaded the file yet.
-recovery-file-outdated = The file from { $time } is out of date, because the archive’s settings or this node’s configuration have changed. Download it again.
+recovery-file-outdated = The file from { $time } is out of date, because the archive’s settings or this node’s configuration have changed. Download it again, because a restore with the old file may lack all later sales.
 recovery-file-current = The file from { $time } is up to date.
+recovery-file-started = The download is starting. Keep the file on another machine.
 recovery-file-needs-code = To download it, turn on two-factor authentication.
 recovery-file-warning = Anyone with this file can read all data and delete the archive. Every operator gets an e-mail about the download.
 recovery-file-download = Download recovery file
@@ -361,6 +364,7 @@ test-mode = Test mode.
 test-mode-text = Every sale is a test and will be deleted.
 test-mode-sale = TEST: this sale will be deleted
 launch-welcome = Your site is running, but has nothing on sale yet
+launch-sales-paused = Online sales are paused after a restore. To reopen them, run `marquee payments reconcile --plan`, and follow the steps that it prints.
 launch-lead = These steps lead to your first real sale. Changes take effect without a restart.
 launch-open = Set up
 launch-not-editable = This node takes these settings from its configuration file. In a cluster, run “marquee cluster settings adopt” to change them here.

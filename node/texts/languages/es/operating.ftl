@@ -263,6 +263,8 @@ finding-alerts-off = Nadie recibe correos sobre los problemas porque { $subject 
 advice-continuous-backup = Defina `cluster.archive.location`. Los pasos están en la guía de despliegue.
 finding-second-factor-missing = Operadores sin autenticación en dos pasos: { $amount }. Su contraseña basta para acceder a todos los ajustes y pedidos.
 advice-second-factor = Pídales que la activen en `/account/two-factor`. La página `/cluster/setup` indica quiénes son.
+finding-recovery-file-outdated = El archivo de recuperación está desactualizado, porque han cambiado la copia continua u otros ajustes que contiene. Una restauración con él puede fallar u omitir todas las ventas posteriores.
+advice-recovery-file = Descargue uno nuevo en `/operator/recovery-file` y sustituya todas las copias del anterior.
 advice-alerts = { $subject ->
     [operator] Detenga el nodo y ejecute `marquee account create --email EMAIL --name NAME --role operator`.
    *[server] Defina `cluster.mail.from` y `cluster.mail.servers`, y pruébelos con `marquee mail check --to EMAIL`.
@@ -321,8 +323,9 @@ recovery-file-text = Si pierde este servidor, basta con este archivo y la copia 
 recovery-file-no-archive = Configure primero la copia continua.
 recovery-file-unavailable = No se puede crear el archivo: { $reason }
 recovery-file-missing = Nadie ha descargado aún el archivo.
-recovery-file-outdated = El archivo del { $time } está desactualizado, porque han cambiado los ajustes de la copia continua o la configuración de este nodo. Descárguelo de nuevo.
+recovery-file-outdated = El archivo del { $time } está desactualizado, porque han cambiado los ajustes de la copia continua o la configuración de este nodo. Descárguelo de nuevo, porque una restauración con el anterior puede omitir todas las ventas posteriores.
 recovery-file-current = El archivo del { $time } está al día.
+recovery-file-started = La descarga está empezando. Guarde el archivo en otra máquina.
 recovery-file-needs-code = Para descargarlo, active la autenticación en dos pasos.
 recovery-file-warning = Quien tenga este archivo puede leer todos los datos y borrar la copia continua. Todos los operadores reciben un correo sobre la descarga.
 recovery-file-download = Descargar el archivo de recuperación
@@ -364,6 +367,7 @@ test-mode = Modo de prueba.
 test-mode-text = Todas las ventas son pruebas y se eliminarán.
 test-mode-sale = PRUEBA: esta venta se eliminará
 launch-welcome = Su sitio funciona, pero aún no tiene nada a la venta
+launch-sales-paused = La venta en línea está en pausa tras una restauración. Para reabrirla, ejecute `marquee payments reconcile --plan` y siga los pasos que indica.
 launch-lead = Estos pasos llevan a su primera venta real. Los cambios se aplican sin reiniciar.
 launch-open = Configurar
 launch-not-editable = Este nodo lee estos ajustes de su archivo de configuración. En un clúster, ejecute «marquee cluster settings adopt» para cambiarlos aquí.

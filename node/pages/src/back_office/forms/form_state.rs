@@ -15,7 +15,6 @@
 use askama::Template;
 use axum::http::StatusCode;
 use axum::response::Response;
-use marquee_services::RequestContext;
 use marquee_services::problem::{Problem, kinds};
 use marquee_state::catalog::command::{Action, CreatedEntity, Outcome};
 
@@ -86,10 +85,10 @@ impl FormState {
     }
 
     /// Returns the field for the one-time code that confirms a sensitive change, if the caller has a second factor.
-    pub(crate) fn code_field(&self, localizer: &Localizer, caller: &RequestContext) -> Option<Field> {
-        // The session may be older than the second factor.
+    pub(crate) fn code_field(&self, localizer: &Localizer, has_second_factor: bool) -> Option<Field> {
+        // The lookup of the second factor may have failed.
         let was_asked = self.problem.as_ref().is_some_and(|problem| problem.code().starts_with("code-"));
-        (was_asked || caller.claims.is_some_and(|claims| claims.roles.has_second_factor())).then(|| {
+        (was_asked || has_second_factor).then(|| {
             let code = Field::text("code", localizer.t("two-factor-code"))
                 .with_hint(localizer.t("two-factor-code-hint"));
             code.autocomplete("one-time-code").required()

@@ -20,12 +20,15 @@ use marquee_services::organizations::branding::site;
 use marquee_services::problem::Problem;
 use marquee_state::accounts::Role;
 
+use super::recovery_file::RecoveryStep;
 use super::site::SavedQuery;
 use crate::back_office::forms::form::{Field, FieldGroup, FormValues, FormView, first_pointer_segment};
 use crate::back_office::forms::form_state::FormState;
 use crate::back_office::localizer::Localizer;
 use crate::site::error_pages::ProblemView;
-use crate::site::page_context::{NavItem, PageContext, PageLayout, PostedForm, redirect_to};
+use crate::site::page_context::{
+    NavItem, PageContext, PageLayout, PostedForm, ok_within_timeout, redirect_to,
+};
 
 /// The pointer of an error that concerns the settings as a whole.
 const SETTINGS_POINTER: &str = "/set";
@@ -44,6 +47,8 @@ struct StepPage {
     form: Option<FormView>,
     problem: Option<ProblemView>,
     is_saved: bool,
+    /// Why the archive needs a new recovery file, in the user's language.
+    recovery_advice: Option<String>,
     findings: Vec<FindingView>,
     records: Vec<DnsRecord>,
     test_form: Option<FormView>,
@@ -183,7 +188,15 @@ pub(crate) async fn show_step(
         form = FormState::from_fields(seller::suggested_values(&page_context));
     }
     let findings = step.check(&page_context).await?;
-    page_context.render(&StepPage { is_saved: saved, ..build_page(&page_context, step, &form, findings) })
+    let mut recovery_advice = None;
+    if step == Step::Archive {
+        let recovery = ok_within_timeout(Box::pin(RecoveryStep::load(&page_context))).await;
+        let needed = recovery.filter(|recovery| recovery.is_available && !recovery.is_done);
+        recovery_advice = needed.map(|recovery| recovery.description);
+    }
+    let has_second_factor = page_context.context().has_second_factor().await;
+    let page = build_page(&page_context, step, &form, findings, has_second_factor);
+    page_context.render(&StepPage { is_saved: saved, recovery_advice, ..page })
 }
 
 pub(crate) async fn save_step(
@@ -215,7 +228,9 @@ pub(crate) async fn save_step(
     }
     remove_secrets(&mut form, &step.groups(&localizer, &page_context.app.settings()));
     let status = form.problem.as_ref().map_or(StatusCode::UNPROCESSABLE_ENTITY, Problem::status);
-    page_context.render_with_status(status, &build_page(&page_context, step, &form, Vec::new()))
+    let has_second_factor = context.has_second_factor().await;
+    let page = build_page(&page_context, step, &form, Vec::new(), has_second_factor);
+    page_context.render_with_status(status, &page)
 }
 
 /// Removes the typed secrets from a form that is shown again. Each gets an error, because submitting its empty field
@@ -244,8 +259,9 @@ pub(crate) async fn send_test_email(
         return Err(problem);
     }
     let status = if findings.is_some() { StatusCode::OK } else { StatusCode::UNPROCESSABLE_ENTITY };
+    let has_second_factor = page_context.context().has_second_factor().await;
     let form = FormState::for_edit(Step::Email.stored_values(&page_context));
-    let page = build_page(&page_context, Step::Email, &form, findings.unwrap_or_default());
+    let page = build_page(&page_context, Step::Email, &form, findings.unwrap_or_default(), has_second_factor);
     let test_form = Some(email::test_form(&Localizer::new(&page_context), &test));
     page_context.render_with_status(status, &StepPage { test_form, ..page })
 }
@@ -255,6 +271,7 @@ fn build_page(
     step: Step,
     form: &FormState,
     findings: Vec<CheckFinding>,
+    has_second_factor: bool,
 ) -> StepPage {
     let localizer = Localizer::new(page_context);
     let settings = page_context.app.settings();
@@ -265,19 +282,26 @@ fn build_page(
     StepPage {
         frame: page_context.layout(NavItem::Cluster),
         title: step.title(),
-        form: is_editable.then(|| build_form(page_context, &localizer, step, form)),
+        form: is_editable.then(|| build_form(page_context, &localizer, step, form, has_second_factor)),
         problem: form.problem_view(),
         is_saved: false,
+        recovery_advice: None,
         findings: findings.into_iter().map(FindingView::from).collect(),
         records: if shows_email { dns_records(&settings.cluster.mail) } else { Vec::new() },
         test_form: shows_email.then(|| email::test_form(&localizer, &FormState::default())),
     }
 }
 
-fn build_form(page_context: &PageContext, localizer: &Localizer, step: Step, form: &FormState) -> FormView {
+fn build_form(
+    page_context: &PageContext,
+    localizer: &Localizer,
+    step: Step,
+    form: &FormState,
+    has_second_factor: bool,
+) -> FormView {
     let mut groups = step.groups(localizer, &page_context.app.settings());
     if matches!(step, Step::Email | Step::Payments | Step::Archive) {
-        let code = form.code_field(localizer, &page_context.context());
+        let code = form.code_field(localizer, has_second_factor);
         groups.extend(code.map(|code| FieldGroup::new(String::new(), vec![code])));
     }
     let view = FormView::new(localizer, step.path().to_owned(), groups, form).without_code();

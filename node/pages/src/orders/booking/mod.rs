@@ -13,7 +13,7 @@ use askama::Template;
 use axum::http::header;
 use axum::response::Response;
 use marquee_http::credentials::guest_tokens;
-use marquee_http::extract::{Id, Query};
+use marquee_http::extract::{Id, Query, StorefrontUrl};
 use marquee_ledger::orders::order::{OrderStatus, TicketStatus};
 use marquee_ledger::{BookingNumber, Order, OrderId};
 use marquee_services::orders::access::load_authorized_order;
@@ -62,7 +62,7 @@ pub(crate) struct BookingPageQuery {
 }
 
 /// Shown if the buyer returns to a browser without access to the booking: from a banking app, or after ordering through
-/// the API. It uses only the id in the URL, so it does not reveal whether the order exists.
+/// the API. Of the order, it reveals only the [`UnpaidState`].
 #[derive(Template)]
 #[template(path = "orders/payment_return.html")]
 struct PaymentReturnPage {
@@ -70,6 +70,26 @@ struct PaymentReturnPage {
     id: OrderId,
     number: BookingNumber,
     sends_mail: bool,
+    state: Option<UnpaidState>,
+    /// Whether the page reloads, because the gateway's result often arrives just after the buyer. It does so only once.
+    reloads: bool,
+}
+
+impl PaymentReturnPage {
+    fn is_declined(&self) -> bool {
+        self.state == Some(UnpaidState::Declined)
+    }
+
+    fn is_pending(&self) -> bool {
+        self.state == Some(UnpaidState::Pending)
+    }
+}
+
+/// Why an order is not paid.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum UnpaidState {
+    Pending,
+    Declined,
 }
 
 /// How the visitor reached the booking page.
@@ -107,9 +127,7 @@ pub(crate) async fn show_booking(
             return match show_completion(&page_context, id)? {
                 Some(response) => Ok(response),
                 None if is_back && problem.status().is_client_error() => {
-                    let frame = page_context.layout(NavItem::Bookings);
-                    let sends_mail = page_context.app.settings().cluster.mail.is_enabled();
-                    page_context.render(&PaymentReturnPage { frame, id, number: id.into(), sends_mail })
+                    show_payment_return(&page_context, id, back == "yes")
                 }
                 None => Err(problem),
             };
@@ -168,6 +186,40 @@ pub(crate) async fn show_booking(
 /// Receives a buyer who ordered through the API, however the payment ended.
 pub(crate) async fn return_from_payment(Id(id): Id<OrderId>) -> Response {
     redirect_after_payment(id)
+}
+
+fn show_payment_return(
+    page_context: &PageContext,
+    id: OrderId,
+    is_first_visit: bool,
+) -> Result<Response, Problem> {
+    let state = find_unpaid_state(page_context, id);
+    let is_pending = state == Some(UnpaidState::Pending);
+    if is_pending {
+        page_context.app.outbox.request_payment_poll(id);
+    }
+    page_context.render(&PaymentReturnPage {
+        frame: page_context.layout(NavItem::Bookings),
+        id,
+        number: id.into(),
+        sends_mail: page_context.app.settings().cluster.mail.is_enabled(),
+        state,
+        reloads: is_pending && is_first_visit,
+    })
+}
+
+/// Returns the state only if the gateway sends the order's buyer to [`return_from_payment`]. Other buyers learn of a
+/// decline in the browser or on the website where they ordered.
+fn find_unpaid_state(page_context: &PageContext, id: OrderId) -> Option<UnpaidState> {
+    let found = page_context.app.selling.order_with_receipt(id).ok()??;
+    if !found.order.choice.return_url.ends_with(StorefrontUrl::PAYMENT_RETURN_PREFIX) {
+        return None;
+    }
+    match found.order.status {
+        OrderStatus::AwaitingPayment | OrderStatus::Expired => Some(UnpaidState::Pending),
+        OrderStatus::Declined => Some(UnpaidState::Declined),
+        OrderStatus::Booked | OrderStatus::Unfulfilled | OrderStatus::Cancelled => None,
+    }
 }
 
 fn redirect_after_payment(id: OrderId) -> Response {

@@ -28,7 +28,7 @@ use self::emails::{AlertQueue, Sender};
 use self::owners::notify_venue_owners;
 use self::tracker::ProblemTracker;
 use super::operator_accounts::{account_groups, report_missing_second_factors};
-use super::{Condition, ConditionKind, backups, collect_cluster_status};
+use super::{Condition, ConditionKind, backups, collect_cluster_status, recovery_file};
 use crate::NodeServices;
 
 const RECORD: &str = "alerts";
@@ -69,6 +69,7 @@ pub async fn run_alerts(services: &dyn NodeServices) {
         }
         state.run_round(services).await;
         report_missing_second_factors(services).await;
+        recovery_file::report_outdated(services).await;
         if state != stored {
             match run_in_place(|| records.write(RECORD, &state)) {
                 Ok(()) => stored = state.clone(),
