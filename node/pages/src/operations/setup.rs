@@ -6,6 +6,7 @@ use marquee_cluster::payments::payment_mode::PaymentMode;
 use marquee_config::GatewayKind;
 use marquee_http::monitor::last_backup_time;
 use marquee_http::{App, routes};
+use marquee_services::operations::setup::email::server_failure;
 use marquee_services::operations::{has_orders, operators_without_second_factor};
 use marquee_services::organizations::branding::{Branding, single_seller};
 use marquee_services::problem::Problem;
@@ -13,7 +14,8 @@ use marquee_state::accounts::{Role, Roles};
 use marquee_state::sandbox::PAYMENT_MODE_RECORD;
 
 use super::recovery_file::RecoveryStep;
-use crate::site::legal::missing_settings;
+use super::setup_forms::unfinished_labels;
+use crate::back_office::localizer::Localizer;
 use crate::site::page_context::{NavItem, PageContext, PageLayout, ok_within_timeout};
 
 #[derive(Template)]
@@ -30,7 +32,7 @@ struct SetupStep {
     /// Message key of the instructions.
     text: &'static str,
     is_done: bool,
-    /// The settings or the command for this step, which are not translated. May be empty.
+    /// The missing items, the error or the command for this step. May be empty.
     code: String,
     /// The URL and label key of the page for this step.
     link: Option<(&'static str, &'static str)>,
@@ -48,17 +50,21 @@ pub(crate) async fn show_checklist(page_context: PageContext) -> Result<Response
     let record = page_context.app.replica.context().named_record(PAYMENT_MODE_RECORD).await?;
     let unprotected =
         ok_within_timeout(operators_without_second_factor(page_context.app.replica.context())).await;
-    let steps = build_steps(&page_context.app, PaymentMode::from_record(&record), unprotected.as_deref())?;
+    let mail_failure = server_failure(&page_context.context()).await?;
+    let mode = PaymentMode::from_record(&record);
+    let steps = build_steps(&page_context, mode, unprotected.as_deref(), mail_failure.as_deref())?;
     let recovery = RecoveryStep::load(&page_context).await?;
     page_context.render(&SetupPage { frame: page_context.layout(NavItem::Cluster), steps, recovery })
 }
 
 /// `unprotected` lists the operators without a second factor, if that is known.
 fn build_steps(
-    app: &App,
+    page_context: &PageContext,
     mode: PaymentMode,
     unprotected: Option<&[String]>,
+    mail_failure: Option<&str>,
 ) -> Result<Vec<SetupStep>, Problem> {
+    let app = &page_context.app;
     let settings = app.settings();
     let context = app.replica.context();
     let cluster = &settings.cluster;
@@ -71,7 +77,7 @@ fn build_steps(
             catalog.performances_created_since(0).next().is_some(),
         )
     };
-    let missing = missing_settings(&cluster.seller);
+    let missing = unfinished_labels(&Localizer::new(page_context), &cluster.seller);
     let has_second_factors = unprotected.is_some_and(<[String]>::is_empty);
     let has_chosen_gateway = cluster.payments.gateway == GatewayKind::Stripe || !context.has_gateway();
     let has_backup =
@@ -111,7 +117,13 @@ fn build_steps(
             &missing.join(", "),
             routes::SETUP_COMPANY.path,
         ),
-        form_step("launch-mail", "launch-mail-text", cluster.mail.is_enabled(), "", routes::SETUP_EMAIL.path),
+        form_step(
+            "launch-mail",
+            if mail_failure.is_some() { "launch-mail-failed-text" } else { "launch-mail-text" },
+            cluster.mail.is_enabled() && mail_failure.is_none(),
+            mail_failure.unwrap_or_default(),
+            routes::SETUP_EMAIL.path,
+        ),
         form_step(
             "launch-gateway",
             "launch-gateway-text",

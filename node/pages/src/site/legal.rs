@@ -1,6 +1,7 @@
 //! `/terms`, `/privacy` and `/imprint`: the seller's legal pages. `/sellers/{id}`: those of an organization.
 //!
-//! The operator supplies its own as Markdown files in `cluster.seller.pages`. They are read on every request.
+//! The operator supplies its own as Markdown files in `cluster.seller.pages`. They are read on every request,
+//! and their placeholders for the seller's details are filled in then.
 
 use std::fs::File;
 use std::io::Read;
@@ -60,28 +61,47 @@ impl LegalDocument {
     }
 }
 
+/// A legal page that is missing, or still has a part of its template to fill in.
+pub(crate) struct UnfinishedPage {
+    pub(crate) document: LegalDocument,
+    /// The language of a translation.
+    pub(crate) locale: Option<Locale>,
+    /// Empty if the page is missing.
+    pub(crate) placeholders: Vec<String>,
+}
+
+/// Returns the keys in `cluster.seller` of the details that are empty.
+pub(crate) fn missing_details(seller: &Seller) -> Vec<&'static str> {
+    let details = [("name", &seller.name), ("address", &seller.address), ("email", &seller.email)];
+    details.into_iter().filter(|(_key, value)| value.is_empty()).map(|(key, _value)| key).collect()
+}
+
+pub(crate) fn unfinished_pages(seller: &Seller) -> Vec<UnfinishedPage> {
+    let mut pages = Vec::new();
+    for document in LegalDocument::ALL {
+        let Some(folder) = &seller.pages else {
+            pages.push(UnfinishedPage { document, locale: None, placeholders: Vec::new() });
+            continue;
+        };
+        for locale in std::iter::once(None).chain(Locale::all().map(Some)) {
+            let path = folder.join(document.file_name(locale));
+            let placeholders = remaining_placeholders(&path, seller);
+            if (locale.is_none() && !path.exists()) || !placeholders.is_empty() {
+                pages.push(UnfinishedPage { document, locale, placeholders });
+            }
+        }
+    }
+    pages
+}
+
 /// Returns the names of the seller settings and files that are missing, and of the files that still have a part of
 /// their template to fill in. It omits their directory, which may be the node's copy of the replicated pages: an edit
 /// there would be overwritten.
 #[must_use]
 pub fn missing_settings(seller: &Seller) -> Vec<String> {
-    let facts = [("name", &seller.name), ("address", &seller.address), ("email", &seller.email)];
-    let facts = facts.into_iter().filter(|(_key, said)| said.is_empty());
-    let facts = facts.map(|(key, _said)| format!("cluster.seller.{key}"));
-    let mut missing: Vec<String> = facts.collect();
-    for document in LegalDocument::ALL {
-        let Some(folder) = &seller.pages else {
-            missing.push(document.file_name(None));
-            continue;
-        };
-        for locale in std::iter::once(None).chain(Locale::all().map(Some)) {
-            let path = folder.join(document.file_name(locale));
-            if (locale.is_none() && !path.exists()) || has_placeholder(&path) {
-                missing.push(document.file_name(locale));
-            }
-        }
-    }
-    missing
+    let details = missing_details(seller).into_iter().map(|key| format!("cluster.seller.{key}"));
+    let files = unfinished_pages(seller).into_iter().map(|page| page.document.file_name(page.locale));
+    details.chain(files).collect()
 }
 
 /// Returns the command that supplies the result of [`missing_settings`], with placeholders for the values.
@@ -97,17 +117,43 @@ pub fn settings_command(missing: &[String]) -> String {
 }
 
 /// Looks only for the templates' own placeholders, because a finished page may have other text in brackets.
-fn has_placeholder(path: &Path) -> bool {
+fn remaining_placeholders(path: &Path, seller: &Seller) -> Vec<String> {
     let mut bytes = Vec::new();
     if File::open(path).and_then(|file| file.take(FILE_BYTES_MAX).read_to_end(&mut bytes)).is_err() {
-        return false;
+        return Vec::new();
     }
-    let text = String::from_utf8_lossy(&bytes);
+    let text = fill_in_seller(&String::from_utf8_lossy(&bytes), seller);
+    let mut remaining = Vec::new();
+    if text.contains(TEMPLATE_NOTICE) {
+        remaining.push(format!("{TEMPLATE_NOTICE} …"));
+    }
     let bracketed = TEMPLATES.iter().flat_map(|template| template.split('[').skip(1));
-    let mut placeholders = bracketed
+    let names = bracketed
         .filter_map(|rest| Some(rest.split_once(']')?.0))
         .filter(|name| !name.contains(char::is_lowercase));
-    text.contains(TEMPLATE_NOTICE) || placeholders.any(|name| text.contains(&format!("[{name}]")))
+    for placeholder in names.map(|name| format!("[{name}]")) {
+        if text.contains(&placeholder) && !remaining.contains(&placeholder) {
+            remaining.push(placeholder);
+        }
+    }
+    remaining
+}
+
+/// Replaces the placeholders for those of the seller's details that are set.
+fn fill_in_seller(page: &str, seller: &Seller) -> String {
+    let lines = seller.address.lines().map(|line| line.trim().trim_end_matches([',', ' ']));
+    let address = lines.filter(|line| !line.is_empty()).collect::<Vec<_>>().join(", ");
+    let details = [
+        ("[SELLER NAME]", &seller.name),
+        ("[SELLER NAME AND LEGAL FORM]", &seller.name),
+        ("[POSTAL ADDRESS]", &address),
+        ("[E-MAIL ADDRESS]", &seller.email),
+    ];
+    let mut page = page.to_owned();
+    for (placeholder, value) in details.into_iter().filter(|(_placeholder, value)| !value.is_empty()) {
+        page = page.replace(placeholder, &markdown::escape(value));
+    }
+    page
 }
 
 #[derive(Template)]
@@ -178,7 +224,7 @@ async fn show_legal_page(page_context: PageContext, subject: LegalDocument) -> R
     page_context.render(&LegalPage {
         frame: page_context.layout(NavItem::Elsewhere),
         title: texts.t(subject.file_stem()).into_owned(),
-        written: written.as_deref().map(markdown::render),
+        written: written.map(|page| markdown::render(&fill_in_seller(&page, seller))),
         name: seller.name.clone(),
         address: seller.address.lines().map(str::to_owned).collect(),
         email: seller.email.clone(),
@@ -205,6 +251,20 @@ async fn read_markdown_file(folder: &Path, name: &str) -> Option<String> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn seller_details_are_shown_as_plain_text_on_one_line() {
+        let seller = Seller {
+            name: "1. Kino *Süß*".into(),
+            address: "Müllerstraße 5 \n\n80469 München".into(),
+            ..Seller::default()
+        };
+        let page = fill_in_seller("[SELLER NAME], [POSTAL ADDRESS], [E-MAIL ADDRESS]", &seller);
+        assert_eq!(
+            markdown::render(&page).trim(),
+            "<p>1. Kino *Süß*, Müllerstraße 5, 80469 München, [E-MAIL ADDRESS]</p>"
+        );
+    }
 
     #[test]
     fn missing_settings_and_files_are_listed_by_name() {

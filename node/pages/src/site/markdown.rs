@@ -7,6 +7,18 @@ pub(crate) fn render(markdown: &str) -> String {
     to_safe_html(parse(markdown))
 }
 
+/// Returns the Markdown that renders as exactly this line of text.
+pub(crate) fn escape(text: &str) -> String {
+    let mut escaped = String::with_capacity(text.len());
+    for letter in text.chars() {
+        if letter.is_ascii_punctuation() {
+            escaped.push('\\');
+        }
+        escaped.push(letter);
+    }
+    escaped
+}
+
 /// Renders a page of the manual, with an anchor on each heading.
 ///
 /// `resolve` returns the URL of a relative link or image. If it returns `None`, only the text remains.

@@ -14,6 +14,22 @@ use crate::cli::mail::{self, CheckResult};
 
 /// Time limit for a test e-mail or the archive's probe, each of which takes several round trips.
 const EXCHANGE_TIMEOUT: Duration = Duration::from_secs(15);
+/// The phrases of the command line that refer to the configuration file or to the command, and their replacements.
+const FORM_WORDING: &[(&str, &str)] = &[
+    ("cluster.mail.servers[0]", "the SMTP server"),
+    ("cluster.mail.servers", "fallback SMTP server "),
+    ("set from and servers in [cluster.mail]", "fill in the form below"),
+    ("correct the url; see mail.md", "correct the URL"),
+    ("set cluster.mail.dkim, unless your mail server signs", "your mail provider must sign them"),
+    ("the key in cluster.mail.dkim", "the DKIM key"),
+    ("correct cluster.payments.url", "choose another gateway"),
+    ("cluster.payments.url and cluster.payments.api_key", "the secret key and the API URL"),
+    ("set cluster.payments.api_key and cluster.payments.publishable_key to keys", "enter two keys"),
+    ("configure Stripe or gateway = \"none\" in [cluster.payments]", "choose Stripe or no gateway"),
+    ("the settings in [cluster.mail]", "the form below"),
+    ("the settings in [cluster.payments]", "the form below"),
+    ("run this command again", "reload this page"),
+];
 
 /// Runs a check for the setup forms. Blocks.
 #[must_use]
@@ -23,6 +39,7 @@ pub fn run_setup_check(check: SetupCheck, settings: Settings) -> Vec<CheckFindin
     target.unit.get_or_init(|| None);
     let findings = match check {
         SetupCheck::Email => check_email(&target),
+        SetupCheck::SmtpServers => services::check_mail(&target),
         SetupCheck::TestEmail(to) => vec![send_test_email(&target.settings, to)],
         SetupCheck::Payments => {
             // The gateway's check uses the node's report, but does not request it.
@@ -90,5 +107,9 @@ fn for_page(finding: Finding) -> CheckFinding {
         Status::Warning => CheckStatus::Warning,
         Status::Failed => CheckStatus::Failed,
     };
-    CheckFinding { status, detail: finding.detail, fix: finding.fix }
+    CheckFinding { status, detail: reword(finding.detail), fix: finding.fix.map(reword) }
+}
+
+fn reword(text: String) -> String {
+    FORM_WORDING.iter().fold(text, |text, (phrase, replacement)| text.replace(*phrase, replacement))
 }

@@ -16,6 +16,8 @@ use serde::Serialize;
 use super::cluster::table::Table;
 use super::{CliError, build_runtime, load_file_settings, load_settings, output};
 
+const PRODUCT_NAME: &str = "Marquee";
+
 /// E-mail commands.
 #[derive(Debug, Subcommand)]
 pub(super) enum MailCommand {
@@ -208,7 +210,7 @@ async fn check(
         });
     }
     if let Some(to) = to {
-        findings.push(send_test_email(&post, mail, to).await);
+        findings.push(send_test_email(&post, mail, PRODUCT_NAME, to).await);
     }
     Ok(findings)
 }
@@ -218,19 +220,19 @@ pub(super) async fn send_test(settings: &Settings, to: String) -> Result<CheckRe
     let mail = &settings.cluster.mail;
     let mailer = build_email_sender(mail, settings.http.public_url.as_ref())?;
     let mailer = mailer.ok_or_else(|| CliError::new("no SMTP server is configured"))?;
-    Ok(send_test_email(&mailer, mail, to).await)
+    let site = settings.cluster.site.name.trim();
+    Ok(send_test_email(&mailer, mail, if site.is_empty() { PRODUCT_NAME } else { site }, to).await)
 }
 
-async fn send_test_email(post: &Mailer, mail: &Mail, to: String) -> CheckResult {
+async fn send_test_email(post: &Mailer, mail: &Mail, site: &str, to: String) -> CheckResult {
     // Use a real bounce address, because some servers reject unknown senders.
     let returns_to = mail.returns.as_ref().map(|returns| returns.replacen('@', "+check@", 1));
     let now = std::time::SystemTime::now().duration_since(std::time::UNIX_EPOCH).unwrap_or_default();
-    let text =
-        "An operator of Marquee requested this test. Its headers show whether SPF, DKIM and DMARC passed.\n";
+    let text = "An operator requested this test. Its headers show whether SPF, DKIM and DMARC passed.\n";
     let email = Email {
         to: to.clone(),
         id: format!("check.{}", now.as_nanos()),
-        subject: "Test e-mail from Marquee".to_owned(),
+        subject: format!("Test e-mail from {site}"),
         text: text.to_owned(),
         html: format!("<p>{text}</p>"),
         returns_to,

@@ -71,6 +71,7 @@ async fn new_operator_lands_on_the_checklist() {
     );
     assert_step(&browser.get("/cluster/setup").await, "seller", true);
     assert!(body_text(&Browser::new(&node).get("/").await).contains("Globe Theatre"));
+    assert_eq!(node.app.settings().cluster.site.name, "Globe Theatre");
     node.close().await;
 }
 
@@ -137,15 +138,15 @@ async fn legal_pages_are_done_once_their_templates_are_filled_in() {
         fs::write(folder.path().join(name), finished).unwrap();
     }
     let mut operator = signed_in_browser(&node, STRANGER, &[Role::Operator]);
-    for (name, text) in [
-        ("terms.md", include_str!("../../../../config/pages/terms.md")),
-        ("privacy.md", "**TEMPLATE: replace every Globe, and delete this paragraph.**"),
-        ("imprint.de.md", "Telefon: [PHONE NUMBER]"),
+    for (name, label, text) in [
+        ("terms.md", "Terms", include_str!("../../../../config/pages/terms.md")),
+        ("privacy.md", "Privacy", "**TEMPLATE: replace every Globe, and delete this paragraph.**"),
+        ("imprint.de.md", "Legal (de)", "Telefon: [PHONE NUMBER]"),
     ] {
         fs::write(folder.path().join(name), text).unwrap();
         let page = operator.get("/cluster/setup").await;
         assert_step(&page, "legal", false);
-        assert!(body_text(&page).contains(name), "{name}");
+        assert!(body_text(&page).contains(&format!("<code>{label}</code>")), "{name}");
         fs::write(folder.path().join(name), finished).unwrap();
     }
     assert_step(&operator.get("/cluster/setup").await, "legal", true);

@@ -1,16 +1,25 @@
 //! The forms of the operator's setup, on a cluster with replicated settings.
 
+use marquee_cluster::payments::payment_mode::PaymentMode;
 use marquee_config::GatewayKind;
+use marquee_http::App;
+use marquee_ledger::AccountId;
 use marquee_mail::MailCatcher;
+use marquee_services::catalog::CatalogWriter;
+use marquee_state::catalog::command::Action;
+use marquee_state::sandbox::PAYMENT_MODE_RECORD;
 use serde_json::json;
+use tokio::net::TcpSocket;
 
 use super::administration::PASSWORD;
 use super::cluster_settings::{ADOPTION, PATH, restart_with_file, wait_for_response};
 use crate::accounts::two_factor::enroll;
 use crate::back_office::invalid_fields;
+use crate::fixtures::sales_fixture::venue_facts;
 use crate::fixtures::test_cluster::TestCluster;
 use crate::web::pages::{Browser, body_text, field_value};
 
+const CHECKLIST: &str = "/cluster/setup";
 const COMPANY: &str = "/cluster/setup/company";
 const EMAIL: &str = "/cluster/setup/email";
 const PAYMENTS: &str = "/cluster/setup/payments";
@@ -25,9 +34,17 @@ async fn open_cluster() -> TestCluster {
     cluster
 }
 
+/// Reserves a port that refuses connections.
+fn closed_port() -> TcpSocket {
+    let socket = TcpSocket::new_v4().unwrap();
+    socket.bind(([127, 0, 0, 1], 0).into()).unwrap();
+    socket
+}
+
 async fn fill_in_company(operator: &mut Browser<'_>) {
     let page = operator.get(COMPANY).await;
     assert!(body_text(&page).contains("[SELLER NAME AND LEGAL FORM]"), "the form starts from the templates");
+    assert!(!body_text(&page).contains("cluster.seller"));
     let original = field_value(&page, "original");
     let fields = |name: &'static str| {
         [
@@ -46,6 +63,60 @@ async fn fill_in_company(operator: &mut Browser<'_>) {
         body_text(&operator.get("/terms").await).contains("You buy from Globe Ltd, 21 Bankside, London.")
     );
     assert!(body_text(&operator.get(COMPANY).await).contains("launch-check-passed"));
+
+    let page = operator.get(COMPANY).await;
+    let terms = "You buy from [SELLER NAME], [POSTAL ADDRESS].";
+    assert!(body_text(&page).contains(terms), "the stored page keeps these placeholders");
+    let changed = [
+        ("name", "Rose Ltd"),
+        ("address", "56 Park Street \r\nLondon"),
+        ("email", "help@example.org"),
+        ("terms", terms),
+        ("imprint", "Call [PHONE NUMBER]."),
+    ];
+    assert_eq!(operator.submit(&page, COMPANY, &changed).await.status, 303);
+    let page = operator.get("/terms").await;
+    assert!(body_text(&page).contains("You buy from Rose Ltd, 56 Park Street, London."));
+    assert!(body_text(&operator.get(COMPANY).await).contains(">[PHONE NUMBER]<"));
+}
+
+async fn enter_unusable_smtp_servers(operator: &mut Browser<'_>, cluster: &TestCluster) {
+    let socket = closed_port();
+    let host = socket.local_addr().unwrap().to_string();
+    let url = format!("smtp://{host}");
+    let sender = "Kino Süß, München <tickets@example.org>";
+    let page = operator.get(EMAIL).await;
+    assert!(!body_text(&page).contains("cluster.mail"));
+    for (from, url, field) in [
+        (sender, host.as_str(), "url"),
+        (sender, "smtps://127.0.0.1:port", "url"),
+        ("Kino", url.as_str(), "from"),
+        ("Kino tickets@example.org", url.as_str(), "from"),
+    ] {
+        let fields = [("from", from), ("url", url), ("signed_by_server", "true")];
+        assert_eq!(invalid_fields(&operator.submit(&page, EMAIL, &fields).await), [field], "{from} {url}");
+    }
+    let fields = [("from", sender), ("url", url.as_str()), ("signed_by_server", "true")];
+    assert_eq!(operator.submit(&page, EMAIL, &fields).await.status, 303);
+    assert_eq!(cluster.app(1).settings().cluster.mail.from, "\"Kino Süß, München\" <tickets@example.org>");
+    let checklist = operator.get(CHECKLIST).await;
+    assert!(body_text(&checklist).contains("data-step=\"launch-mail\" data-done=\"false\""));
+    assert!(!body_text(&checklist).contains("cluster.mail"));
+}
+
+async fn enter_unreachable_bucket(operator: &mut Browser<'_>) {
+    let socket = closed_port();
+    let endpoint = format!("http://{}", socket.local_addr().unwrap());
+    let fields = [
+        ("location", "s3://backups/marquee"),
+        ("endpoint", endpoint.as_str()),
+        ("access_key_id", "marquee"),
+        ("secret_access_key", "only-for-the-bucket"),
+    ];
+    let page = operator.get(ARCHIVE).await;
+    let rejected = operator.submit(&page, ARCHIVE, &fields).await;
+    assert_eq!(invalid_fields(&rejected), ["endpoint", "secret_access_key"]);
+    assert!(body_text(&rejected).contains("The S3 server cannot be reached."));
 }
 
 async fn set_up_email(operator: &mut Browser<'_>, cluster: &TestCluster) {
@@ -75,7 +146,9 @@ async fn set_up_email(operator: &mut Browser<'_>, cluster: &TestCluster) {
         html.contains("marquee._domainkey.example.org") && html.contains("accepted the connection"),
         "{html}"
     );
-    assert!(!html.contains("PRIVATE KEY"));
+    assert!(!html.contains("PRIVATE KEY") && !html.contains("cluster.mail"));
+    let checklist = operator.get(CHECKLIST).await;
+    assert!(body_text(&checklist).contains("data-step=\"launch-mail\" data-done=\"true\""));
     let sent = operator.submit(&page, "/cluster/setup/email/test", &[("to", "ann@example.org")]).await;
     assert!(body_text(&sent).contains("test e-mail sent"), "{}", body_text(&sent));
     assert!(catcher.messages().iter().any(|message| message.to == ["ann@example.org"]));
@@ -90,7 +163,9 @@ async fn forms_change_the_settings_and_going_live_needs_a_second_factor() {
     let mut operator = Browser::on_host(&address, "localhost");
     operator.cookies.insert("marquee_access".to_owned(), cluster.operator_token().to_owned());
     Box::pin(fill_in_company(&mut operator)).await;
+    Box::pin(enter_unusable_smtp_servers(&mut operator, &cluster)).await;
     Box::pin(set_up_email(&mut operator, &cluster)).await;
+    Box::pin(enter_unreachable_bucket(&mut operator)).await;
 
     let folder = tempfile::tempdir().unwrap();
     std::fs::write(folder.path().join("file"), "").unwrap();
@@ -116,6 +191,28 @@ async fn forms_change_the_settings_and_going_live_needs_a_second_factor() {
     assert_eq!(app.settings().cluster.payments.gateway, GatewayKind::Sandbox);
     assert_eq!(operator.submit(&page, PAYMENTS, &fields).await.status, 303);
     assert!(app.settings().cluster.payments.is_off());
+    cluster.stop_all().await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn payments_form_refers_to_the_command_once_there_may_be_test_sales() {
+    let cluster = open_cluster().await;
+    let replica = &cluster.app(1).replica;
+    let record = replica.context().named_record(PAYMENT_MODE_RECORD).await.unwrap();
+    PaymentMode::Sandbox.store(replica, record.version).await.unwrap();
+    let venue = Action::CreateVenue { number: None, key: None, facts: venue_facts("Globe") };
+    CatalogWriter::new(replica.clone(), AccountId(1), true).create(None, venue).await.unwrap();
+    let has_venue = |app: &App| app.replica.catalog_cache().read().venues_all().next().is_some();
+    cluster.wait_until("the venue", 1, has_venue).await;
+    let address = cluster.address(1);
+    let mut operator = Browser::on_host(&address, "localhost");
+    operator.cookies.insert("marquee_access".to_owned(), cluster.operator_token().to_owned());
+    let page = operator.get(PAYMENTS).await;
+    assert!(body_text(&page).contains("ends test mode at once"));
+    let rejected = operator.submit(&page, PAYMENTS, &[("gateway", "none")]).await;
+    assert_eq!(invalid_fields(&rejected), ["gateway"]);
+    let html = body_text(&rejected);
+    assert!(html.contains("marquee go-live") && !html.contains("configuration file"), "{html}");
     cluster.stop_all().await;
 }
 

@@ -1,14 +1,16 @@
 //! The form for the archive of continuous backup.
 
-use marquee_config::ArchiveSettings;
+use marquee_config::{ArchiveSettings, Settings};
 use marquee_services::RequestContext;
 use marquee_services::operations::setup::SettingsChange;
-use marquee_services::operations::setup::archive::{ArchiveInput, change};
+use marquee_services::operations::setup::archive::{ArchiveInput, bucket_fault, change};
+use marquee_services::operations::setup::checks::{self, CheckFinding, SetupCheck};
 use marquee_services::problem::Problem;
 
 use super::secret_field;
 use crate::back_office::forms::form::{Field, FieldGroup, FormValues};
 use crate::back_office::localizer::Localizer;
+use crate::site::page_context::PageContext;
 
 pub(super) fn stored_values(archive: &ArchiveSettings) -> FormValues {
     FormValues::from_pairs([
@@ -36,6 +38,19 @@ pub(super) fn groups(localizer: &Localizer, archive: &ArchiveSettings) -> Vec<Fi
         FieldGroup::new(String::new(), vec![location]).with_hint(localizer.t("launch-archive-hint")),
         FieldGroup::new(localizer.t("launch-archive-bucket"), bucket),
     ]
+}
+
+pub(super) async fn check(page_context: &PageContext) -> Result<Vec<CheckFinding>, Problem> {
+    let settings = page_context.app.settings();
+    let mut findings =
+        checks::run(&page_context.context(), SetupCheck::Archive, Settings::clone(&settings)).await?;
+    for finding in &mut findings {
+        if let Some((_pointer, fault)) = bucket_fault(&settings.cluster.archive, finding) {
+            finding.detail = Localizer::new(page_context).translate_error(fault);
+            finding.fix = None;
+        }
+    }
+    Ok(findings)
 }
 
 pub(super) fn parse(context: &RequestContext, fields: &FormValues) -> Result<SettingsChange, Problem> {

@@ -1,5 +1,6 @@
 //! The form for the company's details and legal pages.
 
+use marquee_config::Seller;
 use marquee_formats::timestamps::format_timestamp;
 use marquee_services::RequestContext;
 use marquee_services::operations::setup::SettingsChange;
@@ -9,7 +10,7 @@ use marquee_services::problem::Problem;
 
 use crate::back_office::forms::form::{Field, FieldGroup, FormValues};
 use crate::back_office::localizer::Localizer;
-use crate::site::legal::{LegalDocument, missing_settings};
+use crate::site::legal::{LegalDocument, UnfinishedPage, missing_details, unfinished_pages};
 use crate::site::page_context::PageContext;
 
 /// Even at four bytes per character, such a page is small enough to be shown.
@@ -37,23 +38,15 @@ pub(super) fn suggest_templates(page_context: &PageContext, fields: &mut FormVal
             (if text.is_empty() { document.template() } else { text }).to_owned()
         });
     }
-    fill_in_details(page_context, fields);
+    fill_in_date(page_context, fields);
 }
 
-/// Replaces the placeholders whose values the form has.
-pub(super) fn fill_in_details(page_context: &PageContext, fields: &mut FormValues) {
+/// Replaces the placeholder for the date. Those for the company's details stay, so that the pages follow a change.
+pub(super) fn fill_in_date(page_context: &PageContext, fields: &mut FormValues) {
     let now = format_timestamp(page_context.app.now_ms());
-    let details = [
-        ("[SELLER NAME]", fields.get("name")),
-        ("[SELLER NAME AND LEGAL FORM]", fields.get("name")),
-        ("[POSTAL ADDRESS]", fields.get("address").replace('\n', ", ")),
-        ("[E-MAIL ADDRESS]", fields.get("email")),
-        ("[DATE]", now.split('T').next().unwrap_or_default().to_owned()),
-    ];
-    for (placeholder, value) in details.iter().filter(|(_placeholder, value)| !value.is_empty()) {
-        for document in LegalDocument::ALL {
-            fields.map_values(document.file_stem(), |text| text.replace(*placeholder, value));
-        }
+    let today = now.split('T').next().unwrap_or_default();
+    for document in LegalDocument::ALL {
+        fields.map_values(document.file_stem(), |text| text.replace("[DATE]", today));
     }
 }
 
@@ -95,13 +88,38 @@ pub(super) fn parse(context: &RequestContext, fields: &FormValues) -> Result<Set
     change(stored_pages(context.replica().context()), input)
 }
 
-pub(super) fn check(page_context: &PageContext) -> CheckFinding {
+/// Returns the form's labels of the details and pages that are missing or unfinished.
+pub(crate) fn unfinished_labels(localizer: &Localizer, seller: &Seller) -> Vec<String> {
+    let details = missing_details(seller).into_iter().map(|key| match key {
+        "name" => localizer.t("launch-company-name"),
+        "address" => localizer.t("launch-company-address"),
+        _email => localizer.t("launch-company-email"),
+    });
+    details.chain(unfinished_pages(seller).into_iter().map(|page| page_label(localizer, &page))).collect()
+}
+
+fn page_label(localizer: &Localizer, page: &UnfinishedPage) -> String {
+    let language = page.locale.map_or_else(String::new, |locale| format!(" ({})", locale.tag()));
+    format!("{}{language}", localizer.t(page.document.file_stem()))
+}
+
+pub(super) fn check(page_context: &PageContext) -> Vec<CheckFinding> {
     let localizer = Localizer::new(page_context);
-    let missing = missing_settings(&page_context.app.settings().cluster.seller);
-    let (status, detail) = if missing.is_empty() {
-        (CheckStatus::Passed, localizer.t("launch-legal-complete"))
-    } else {
-        (CheckStatus::Warning, format!("{} {}", localizer.t("launch-legal-text"), missing.join(", ")))
-    };
-    CheckFinding { status, detail, fix: None }
+    let settings = page_context.app.settings();
+    let seller = &settings.cluster.seller;
+    let labels = unfinished_labels(&localizer, seller);
+    if labels.is_empty() {
+        let detail = localizer.t("launch-legal-complete");
+        return vec![CheckFinding { status: CheckStatus::Passed, detail, fix: None }];
+    }
+    let detail = format!("{} {}", localizer.t("launch-legal-text"), labels.join(", "));
+    let mut findings = vec![CheckFinding { status: CheckStatus::Warning, detail, fix: None }];
+    for page in unfinished_pages(seller).iter().filter(|page| !page.placeholders.is_empty()) {
+        findings.push(CheckFinding {
+            status: CheckStatus::Warning,
+            detail: localizer.with("launch-legal-placeholders", "page", &page_label(&localizer, page)),
+            fix: Some(page.placeholders.join(" · ")),
+        });
+    }
+    findings
 }

@@ -20,6 +20,7 @@ use marquee_services::organizations::branding::site;
 use marquee_services::problem::Problem;
 use marquee_state::accounts::Role;
 
+pub(super) use self::company::unfinished_labels;
 use super::site::SavedQuery;
 use crate::back_office::forms::form::{Field, FieldGroup, FormValues, FormView, first_pointer_segment};
 use crate::back_office::forms::form_state::FormState;
@@ -134,10 +135,10 @@ impl Step {
     async fn check(self, page_context: &PageContext) -> Result<Vec<CheckFinding>, Problem> {
         let settings = Settings::clone(&page_context.app.settings());
         let check = match self {
-            Self::Company => return Ok(vec![company::check(page_context)]),
+            Self::Company => return Ok(company::check(page_context)),
             Self::Email => SetupCheck::Email,
             Self::Payments => SetupCheck::Payments,
-            Self::Archive => SetupCheck::Archive,
+            Self::Archive => return archive::check(page_context).await,
             Self::Seller => return Ok(Vec::new()),
         };
         checks::run(&page_context.context(), check, settings).await
@@ -194,7 +195,7 @@ pub(crate) async fn save_step(
     let mut form = FormState::from_submission(&posted);
     let context = page_context.context().with_code(form.fields.get_non_empty("code").as_deref());
     if step == Step::Company {
-        company::fill_in_details(&page_context, &mut form.fields);
+        company::fill_in_date(&page_context, &mut form.fields);
     }
     if step != Step::Seller {
         setup::refresh(&context).await?;

@@ -26,8 +26,11 @@ pub(super) fn groups(localizer: &Localizer, payments: &Payments) -> Vec<FieldGro
         FieldOption::new(gateway_name(GatewayKind::None), localizer.t("launch-gateway-none")),
         FieldOption::new(gateway_name(GatewayKind::Sandbox), localizer.t("launch-gateway-sandbox")),
     ];
-    let gateway =
-        Field::select("gateway", localizer.t("launch-gateway-kind"), options).required().full_width();
+    let hint = if payments.is_test_mode() { localizer.t("launch-gateway-hint") } else { String::new() };
+    let gateway = Field::select("gateway", localizer.t("launch-gateway-kind"), options)
+        .with_hint(hint)
+        .required()
+        .full_width();
     let is_stripe = payments.gateway == GatewayKind::Stripe;
     let secret =
         |name: &str, label: String, is_set: bool| secret_field(localizer, name, label, is_stripe && is_set);

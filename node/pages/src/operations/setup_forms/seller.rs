@@ -13,6 +13,6 @@ pub(super) fn suggested_values(page_context: &PageContext) -> FormValues {
 }
 
 pub(super) fn groups(localizer: &Localizer) -> Vec<FieldGroup> {
-    let name = Field::text("name", localizer.t("launch-own-events-name")).required();
+    let name = Field::text("name", localizer.t("launch-own-events-name")).required().with_max_chars(100);
     vec![FieldGroup::new(String::new(), vec![name]).with_hint(localizer.t("launch-own-events-hint"))]
 }

@@ -14,6 +14,8 @@ pub type SetupChecker = fn(SetupCheck, Settings) -> Vec<CheckFinding>;
 pub enum SetupCheck {
     /// Connects to each SMTP server, and looks up the sender's DNS records.
     Email,
+    /// Only connects and authenticates to each SMTP server.
+    SmtpServers,
     /// Sends a test e-mail to this e-mail address.
     TestEmail(String),
     /// Tests the gateway's API key.

@@ -5,7 +5,7 @@ use marquee_mail::{KeyKind, Signer, new_key};
 use marquee_state::accounts::Role;
 use serde_json::{Value, json};
 
-use super::checks::{self, CheckFinding, SetupCheck};
+use super::checks::{self, CheckFinding, CheckStatus, SetupCheck};
 use super::{SettingsChange, missing_secret, require_text};
 use crate::{Problem, RequestContext, kinds};
 
@@ -55,7 +55,7 @@ pub async fn change(current: &Mail, input: EmailInput) -> Result<SettingsChange,
         servers.push(stored_server(server)?);
     }
     let mut change = SettingsChange::sensitive();
-    change.set_text("cluster.mail.from", &input.from);
+    change.set_text("cluster.mail.from", &quote_sender_name(&input.from));
     change.set("cluster.mail.servers", Value::Array(servers));
     if input.is_signed_by_server {
         change.unset("cluster.mail.dkim");
@@ -68,6 +68,17 @@ pub async fn change(current: &Mail, input: EmailInput) -> Result<SettingsChange,
         change.set_secret("cluster.mail.dkim.key", &key);
     }
     Ok(change)
+}
+
+/// Quotes a display name that has special characters, such as a comma (RFC 5322, section 3.2.3).
+fn quote_sender_name(sender: &str) -> String {
+    let Some((name, rest)) = sender.rsplit_once('<') else { return sender.to_owned() };
+    let name = name.trim();
+    let is_quoted = name.starts_with('"') && name.ends_with('"');
+    if is_quoted || !name.contains(|letter: char| "()<>[]:;@\\,.\"".contains(letter)) {
+        return sender.to_owned();
+    }
+    format!("\"{}\" <{rest}", name.replace('\\', "\\\\").replace('"', "\\\""))
 }
 
 fn first_server(stored: Option<&MailServer>, input: &EmailInput) -> Result<Value, Problem> {
@@ -134,6 +145,22 @@ pub fn dns_records(mail: &Mail) -> Vec<DnsRecord> {
         value: Mail::dmarc_record(&domain),
     });
     records
+}
+
+/// Connects to the SMTP servers, and returns the first failure.
+///
+/// # Errors
+/// See [`checks::run`].
+pub async fn server_failure(context: &RequestContext) -> Result<Option<String>, Problem> {
+    let settings = Settings::clone(&context.settings());
+    if !settings.cluster.mail.is_enabled() {
+        return Ok(None);
+    }
+    let findings = checks::run(context, SetupCheck::SmtpServers, settings).await?;
+    Ok(findings
+        .into_iter()
+        .find(|finding| finding.status == CheckStatus::Failed)
+        .map(|failure| failure.detail))
 }
 
 /// Sends a test e-mail, and returns the server's response as a finding.

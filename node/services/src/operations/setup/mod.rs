@@ -9,6 +9,7 @@ pub mod checks;
 pub mod company;
 pub mod email;
 pub mod payments;
+mod rejections;
 
 use std::path::Path;
 use std::sync::Arc;
@@ -87,7 +88,7 @@ pub async fn refresh(context: &RequestContext) -> Result<(), Problem> {
 pub async fn plan(context: &RequestContext, change: &SettingsChange) -> Result<Settings, Problem> {
     let store = require_store(context)?;
     let set = change.values()?;
-    store.change(context.replica(), &set, &change.unset, true).await?;
+    store.change(context.replica(), &set, &change.unset, true).await.map_err(rejections::to_problem)?;
     let values = store.values().merged(&set, &change.unset);
     let planned = values.resolve(&context.settings(), Path::new("")).map_err(SettingsError::from)?;
     payments::check_planned(context, &planned).await?;

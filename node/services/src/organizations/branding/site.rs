@@ -37,7 +37,7 @@ pub async fn update(
     change(context, text_values(name.trim(), color.trim(), single_seller), &[]).await
 }
 
-/// Names the operator's own organization, and makes it the single seller.
+/// Names the operator's own organization, and makes it the single seller. A site without a name gets the same one.
 ///
 /// # Errors
 /// If the caller is not an operator, the name is invalid, or the settings are not editable.
@@ -48,7 +48,11 @@ pub async fn sell_own_events(context: &RequestContext, name: &str) -> Result<(),
     }
     let own = OrganizationId::from_owner(context.account()?.account);
     use_cases::change(context, None, own, Edit::Profile(vec![ProfileField::Name(name.to_owned())])).await?;
-    change(context, json!({"cluster.site.single_seller": own.to_string()}), &[]).await
+    let mut values = json!({"cluster.site.single_seller": own.to_string()});
+    if context.settings().cluster.site.name.is_empty() {
+        values["cluster.site.name"] = json!(name);
+    }
+    change(context, values, &[]).await
 }
 
 /// Replicates an uploaded image, and makes it the site's logo.
