@@ -49,6 +49,12 @@ impl InvalidSetting {
         }
     }
 
+    /// Returns the setting's full dotted key, with the index if the error is in an element of an array.
+    #[must_use]
+    pub fn key(&self) -> &str {
+        &self.key
+    }
+
     fn is_unknown(&self) -> bool {
         self.detail.starts_with("unknown setting")
     }

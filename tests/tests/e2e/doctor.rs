@@ -205,7 +205,8 @@ async fn doctor_ends_when_the_node_the_gateway_and_a_mail_server_hang() {
     for check in ["node", "gateway", "mail"] {
         report.assert_has(check, "failed", "no response");
     }
-    report.assert_has("mail", "ok", "servers[1]");
+    report.assert_has("mail", "failed", &format!("{silent}: "));
+    report.assert_has("mail", "ok", "accepted the connection");
 }
 
 #[tokio::test]

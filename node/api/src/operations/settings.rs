@@ -239,8 +239,8 @@ mod tests {
 
     #[test]
     fn invalid_setting_reports_its_reason_once() {
-        let message =
-            Problem::from(SettingsError::Invalid("cluster.selling.hold is too short".to_owned())).message();
+        let invalid = marquee_config::InvalidSetting::new("cluster.selling.hold", "is too short");
+        let message = Problem::from(SettingsError::from(invalid)).message();
         assert!(message.starts_with("Nothing was changed: cluster.selling.hold"), "{message}");
         assert_eq!(message.matches("is too short").count(), 1, "{message}");
     }

@@ -24,6 +24,26 @@ pub const GATEWAY_IN_USE: &str = "this installation has Stripe payments, whose r
 /// Number of orders read at a time.
 const ORDER_BATCH_SIZE: usize = 200;
 
+/// The reason why a running cluster cannot change its gateway or the mode of its keys.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
+pub enum GatewayRejection {
+    /// Only `marquee go-live` can end the sandbox mode.
+    #[error(
+        "this installation may have sandbox sales, so it cannot go live while it runs; stop the node, put the \
+         live keys or gateway = \"none\" in its configuration file, and run `marquee go-live`"
+    )]
+    SandboxSales,
+    /// A live installation cannot take test payments.
+    #[error(
+        "this installation is live, so test orders would stay in its books; use live keys or \
+         gateway = \"none\" in cluster.payments, and test on a separate installation"
+    )]
+    AlreadyLive,
+    /// Existing payments need the gateway.
+    #[error("{}", GATEWAY_IN_USE)]
+    InUse,
+}
+
 /// The payments that an installation's data can contain.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum PaymentMode {
@@ -147,7 +167,7 @@ pub(crate) async fn admit_no_gateway(replica: &Replica, is_plan: bool) -> Result
             continue;
         }
         match context.query_owner(group.id, Partition::Here, HasGatewayPaymentsQuery).await {
-            Ok(true) => return Err(SettingsError::Refused(GATEWAY_IN_USE)),
+            Ok(true) => return Err(GatewayRejection::InUse.into()),
             Err(failure) if selling.contains(&group.id) => return Err(failure.into()),
             // A box office without venues may never respond again.
             Ok(false) | Err(_) => {}
@@ -166,10 +186,7 @@ fn require_no_sandbox_sales(replica: &Replica, mode: PaymentMode) -> Result<(), 
     let is_in_use = catalog.venues_all().next().is_some()
         || catalog.organizations().all().any(|organization| organization.payout_account.is_some());
     if is_in_use && matches!(mode, PaymentMode::Sandbox | PaymentMode::GoingLive) {
-        return Err(SettingsError::Refused(
-            "this installation may have sandbox sales, so it cannot go live while it runs; stop the node, put the \
-             live keys or gateway = \"none\" in its configuration file, and run `marquee go-live`",
-        ));
+        return Err(GatewayRejection::SandboxSales.into());
     }
     Ok(())
 }
@@ -182,10 +199,7 @@ fn require_no_sandbox_sales(replica: &Replica, mode: PaymentMode) -> Result<(), 
 pub async fn admit_test_payments(replica: &Replica) -> Result<(), SettingsError> {
     let record = replica.context().named_record(PAYMENT_MODE_RECORD).await?;
     if matches!(PaymentMode::from_record(&record), PaymentMode::Live | PaymentMode::WithoutGateway) {
-        return Err(SettingsError::Refused(
-            "this installation is live, so test orders would stay in its books; use live keys or \
-             gateway = \"none\" in cluster.payments, and test on a separate installation",
-        ));
+        return Err(GatewayRejection::AlreadyLive.into());
     }
     Ok(())
 }

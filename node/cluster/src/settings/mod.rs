@@ -38,7 +38,9 @@ use crate::context::NodeContext;
 use crate::limits::LimitsChange;
 use crate::membership::identity::MembershipFileError;
 use crate::membership::net::ClusterNetwork;
-use crate::payments::payment_mode::{admit_live_key, admit_no_gateway, admit_test_payments};
+use crate::payments::payment_mode::{
+    GatewayRejection, admit_live_key, admit_no_gateway, admit_test_payments,
+};
 use crate::replica::{Failure, Replica};
 
 /// How often a change is attempted while other changes get ahead of it.
@@ -47,9 +49,17 @@ const ATTEMPTS_MAX: usize = 5;
 /// Error returned when the settings cannot be read, changed or applied. It quotes no secret.
 #[derive(Debug, thiserror::Error)]
 pub enum SettingsError {
-    /// The settings are invalid, for this reason.
-    #[error("{0}")]
-    Invalid(String),
+    /// A setting is invalid.
+    #[error("{reason}")]
+    Invalid {
+        /// The key of the setting, or of its section if no single setting is at fault.
+        key: String,
+        /// The whole message.
+        reason: String,
+    },
+    /// The installation cannot change to these payment settings.
+    #[error(transparent)]
+    Gateway(#[from] GatewayRejection),
     /// The request does not fit the cluster's state, for this reason.
     #[error("{0}")]
     Refused(&'static str),
@@ -69,12 +79,12 @@ pub enum SettingsError {
 
 impl From<InvalidSetting> for SettingsError {
     fn from(error: InvalidSetting) -> Self {
-        Self::Invalid(error.to_string())
+        Self::Invalid { key: error.key().to_owned(), reason: error.to_string() }
     }
 }
 
-/// Checks that the clients of all providers can be built. The error is the reason.
-pub type ProviderCheck = fn(&Settings) -> Result<(), String>;
+/// Checks that the clients of all providers can be built.
+pub type ProviderCheck = fn(&Settings) -> Result<(), InvalidSetting>;
 
 /// A running node's part in replicating the settings.
 pub struct SettingsStore {
@@ -387,7 +397,8 @@ impl SettingsStore {
         for node in view.members().filter(|node| node.id != self.node) {
             let group = if view.is_box_office(node.id) { FailoverMode::Solo } else { FailoverMode::Shared };
             values.check_node_as(group, &node.facts.region, &node.facts.http).map_err(|error| {
-                SettingsError::Invalid(format!("on {} ({}), {error}", node.id, node.facts.name))
+                let reason = format!("on {} ({}), {error}", node.id, node.facts.name);
+                SettingsError::Invalid { key: error.key().to_owned(), reason }
             })?;
         }
         if settings.cluster.payments.is_off() {
@@ -405,7 +416,7 @@ impl SettingsStore {
     fn resolve(&self, context: &NodeContext, values: &SharedSettings) -> Result<Settings, SettingsError> {
         let node = context.settings();
         let resolved = resolve_for_node(values, &node, &node.storage.data_dir)?;
-        (self.check_providers)(&resolved).map_err(|reason| InvalidSetting::new("cluster", reason))?;
+        (self.check_providers)(&resolved)?;
         Ok(resolved)
     }
 

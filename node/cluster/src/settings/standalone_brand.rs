@@ -37,7 +37,11 @@ pub async fn load(context: &NodeContext) -> Result<(), SettingsError> {
 pub async fn fetch(context: &NodeContext) -> Result<(u64, Option<SharedSettings>), SettingsError> {
     let record = context.named_record(RECORD_NAME).await?;
     let values = (record.version > 0).then(|| serde_json::from_slice::<SharedSettings>(&record.value));
-    Ok((record.version, values.transpose().map_err(|error| SettingsError::Invalid(error.to_string()))?))
+    let values = values.transpose().map_err(|error| SettingsError::Invalid {
+        key: "cluster.site".to_owned(),
+        reason: error.to_string(),
+    })?;
+    Ok((record.version, values))
 }
 
 /// Returns the brand in `values`.

@@ -6,14 +6,15 @@ use std::time::Duration;
 
 use marquee_cluster::membership::net::ClusterNetwork;
 use marquee_cluster::settings::{NodeSettings, SettingsStore, standalone_brand};
-use marquee_config::Settings;
+use marquee_config::{InvalidSetting, Settings};
 use marquee_http::App;
+use marquee_mail::MailerConfigError;
 use marquee_replication::NodeId;
 use marquee_services::NodeServices as _;
 use marquee_services::operations::{Condition, ConditionKind};
 
 use crate::backup::ArchiveStore;
-use crate::node::check_providers;
+use crate::node::{OpenError, check_providers};
 
 /// Interval at which the node publishes its report, and compares it with those of its peers.
 const CHECK_INTERVAL: Duration = Duration::from_millis(500);
@@ -100,15 +101,22 @@ fn key_lists(keys: &[String]) -> Vec<String> {
     lists
 }
 
-fn check_clients(settings: &Settings) -> Result<(), String> {
+fn check_clients(settings: &Settings) -> Result<(), InvalidSetting> {
     if settings.cluster.archive.location.is_some() {
         ArchiveStore::open(&settings.cluster.archive, settings.cluster.archive.session_token.as_ref())
-            .map_err(|error| error.to_string())?;
+            .map_err(|error| InvalidSetting::new("cluster.archive", error.to_string()))?;
     }
     check_providers(settings).map_err(|error| {
+        let key = if matches!(error, OpenError::Mail(MailerConfigError::From { .. })) {
+            "cluster.mail.from"
+        } else if matches!(error, OpenError::Mail(MailerConfigError::Server { .. })) {
+            "cluster.mail.servers"
+        } else {
+            "cluster"
+        };
         match error.source().filter(|cause| !error.to_string().ends_with(&cause.to_string())) {
-            Some(cause) => format!("{error}: {cause}"),
-            None => error.to_string(),
+            Some(cause) => InvalidSetting::new(key, format!("{error}: {cause}")),
+            None => InvalidSetting::new(key, error.to_string()),
         }
     })
 }

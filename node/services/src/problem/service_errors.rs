@@ -91,7 +91,7 @@ impl From<SettingsError> for Problem {
     fn from(error: SettingsError) -> Self {
         if let SettingsError::Unavailable(failure) = error {
             failure.into()
-        } else if let SettingsError::Invalid(reason) = &error {
+        } else if let SettingsError::Invalid { reason, .. } = &error {
             Self::invalid("/set", &format!("Nothing was changed: {reason}"))
         } else if let SettingsError::File(cause) = &error {
             Self::internal(cause)

@@ -21,15 +21,18 @@ pub(super) struct Finding {
     pub(super) detail: String,
     /// Instructions for the operator. Present exactly for warnings and failures.
     pub(super) fix: Option<String>,
+    /// The configuration keys that `fix` concerns. The report appends them to it, and the setup forms omit them.
+    #[serde(skip)]
+    keys: Option<String>,
 }
 
 impl Finding {
     pub(super) fn ok(detail: impl Into<String>) -> Self {
-        Self { status: Status::Ok, detail: detail.into(), fix: None }
+        Self { status: Status::Ok, detail: detail.into(), fix: None, keys: None }
     }
 
     pub(super) fn skipped(detail: impl Into<String>) -> Self {
-        Self { status: Status::Skipped, detail: detail.into(), fix: None }
+        Self { status: Status::Skipped, detail: detail.into(), fix: None, keys: None }
     }
 
     pub(super) fn warning(detail: impl Into<String>, fix: impl Into<String>) -> Self {
@@ -41,7 +44,11 @@ impl Finding {
     }
 
     pub(super) fn problem(status: Status, detail: impl Into<String>, fix: impl Into<String>) -> Self {
-        Self { status, detail: detail.into(), fix: Some(fix.into()) }
+        Self { status, detail: detail.into(), fix: Some(fix.into()), keys: None }
+    }
+
+    pub(super) fn with_keys(self, keys: impl Into<String>) -> Self {
+        Self { keys: Some(keys.into()), ..self }
     }
 }
 
@@ -66,12 +73,17 @@ impl Report {
 
     pub(super) fn add(&mut self, check: &'static str, findings: Vec<Finding>) {
         self.passed &= findings.iter().all(|finding| finding.status != Status::Failed);
-        self.checks.extend(findings.into_iter().map(|finding| Row { check, finding }));
+        for mut finding in findings {
+            if let (Some(fix), Some(keys)) = (&mut finding.fix, &finding.keys) {
+                *fix = format!("{fix} ({keys})");
+            }
+            self.checks.push(Row { check, finding });
+        }
     }
 
     pub(super) fn render(&self) -> String {
         let mut text = String::new();
-        for Row { check, finding: Finding { status, detail, fix } } in &self.checks {
+        for Row { check, finding: Finding { status, detail, fix, .. } } in &self.checks {
             let status = match status {
                 Status::Ok => "ok",
                 Status::Skipped => "skipped",

@@ -31,37 +31,42 @@ pub(super) fn check_gateway(target: &Target) -> Vec<Finding> {
     let unreachable = |detail: String| {
         let fix = match payments.gateway {
             GatewayKind::Sandbox | GatewayKind::None => {
-                "start the sandbox with `marquee gateway`, or correct cluster.payments.url"
+                "start the sandbox with `marquee gateway`, or correct the gateway's settings"
             }
             GatewayKind::Stripe => "check DNS, outgoing HTTPS in the firewall, and Stripe's status page",
         };
-        Finding::problem(unreachable_status(&target.settings), detail, fix)
+        Finding::problem(unreachable_status(&target.settings), detail, fix).with_keys("cluster.payments")
     };
     let mut findings = match request(Box::pin(check_api_key(payments))) {
         Ok(Ok(findings)) => findings,
         Ok(Err(error @ (GatewayError::Unauthorized { .. } | GatewayError::Refused { .. }))) => {
-            vec![Finding::failed(
-                error.to_string(),
-                "check cluster.payments.url and cluster.payments.api_key",
-            )]
+            vec![
+                Finding::failed(error.to_string(), "check the gateway's URL and API key")
+                    .with_keys("cluster.payments.url, cluster.payments.api_key"),
+            ]
         }
         Ok(Err(error @ GatewayError::Busy { .. })) => {
-            vec![Finding::warning(error.to_string(), "run this command again in a minute")]
+            vec![Finding::warning(error.to_string(), "check again in a minute")]
         }
         Ok(Err(GatewayError::Unknown { reason } | GatewayError::Unreachable { reason })) | Err(reason) => {
             vec![unreachable(format!("cannot reach the gateway: {reason}"))]
         }
     };
     if payments.has_mixed_key_modes() {
-        findings.push(Finding::failed(
-            "one Stripe key is live and the other is a test key, so payments in the card form fail",
-            "set cluster.payments.api_key and cluster.payments.publishable_key to keys of the same mode",
-        ));
+        findings.push(
+            Finding::failed(
+                "one Stripe key is live and the other is a test key, so payments in the card form fail",
+                "use two keys of the same mode",
+            )
+            .with_keys("cluster.payments.api_key, cluster.payments.publishable_key"),
+        );
     }
     if payments.gateway == GatewayKind::Sandbox {
         let detail = "the sandbox gateway accepts test cards and moves no money";
-        let fix = "for real sales, configure Stripe or gateway = \"none\" in [cluster.payments]";
-        findings.push(Finding::warning(detail, fix));
+        let fix = "for real sales, choose Stripe or no gateway";
+        findings.push(
+            Finding::warning(detail, fix).with_keys("cluster.payments.gateway = \"stripe\" or \"none\""),
+        );
     }
     findings
 }
@@ -99,7 +104,7 @@ fn describe_permissions(check: &KeyCheck) -> Vec<Finding> {
         findings.push(Finding::ok("stripe accepted the API key and denied none of the required permissions"));
     }
     if check.needs_connected_account {
-        let detail = "permissions on connected accounts: run this command again once a seller has an account";
+        let detail = "permissions on connected accounts: check again once a seller has an account";
         findings.push(Finding::skipped(detail));
     }
     findings
@@ -139,13 +144,17 @@ pub(super) fn check_mail(target: &Target) -> Vec<Finding> {
     }
     if !settings.cluster.mail.is_enabled() {
         let detail = "no SMTP server is configured, so buyers get no e-mail";
-        return vec![Finding::warning(detail, "set from and servers in [cluster.mail]")];
+        return vec![
+            Finding::warning(detail, "set a sender and an SMTP server")
+                .with_keys("cluster.mail.from, cluster.mail.servers"),
+        ];
     }
     // Check the servers concurrently, so that a silent one does not use up the others' time.
     let mut findings: Vec<Finding> = std::thread::scope(|scope| {
         let mut threads = Vec::new();
         for (nth, server) in settings.cluster.mail.servers.iter().enumerate() {
-            threads.push(scope.spawn(move || check_smtp_server(settings, nth, server)));
+            let key = format!("cluster.mail.servers[{nth}]");
+            threads.push(scope.spawn(move || check_smtp_server(settings, server).with_keys(key)));
         }
         let panicked = || Finding::failed("the SMTP check crashed", "run `marquee mail check`");
         threads.into_iter().map(|thread| thread.join().unwrap_or_else(|_panic| panicked())).collect()
@@ -154,12 +163,17 @@ pub(super) fn check_mail(target: &Target) -> Vec<Finding> {
     findings
 }
 
-fn check_smtp_server(settings: &Settings, nth: usize, server: &MailServer) -> Finding {
-    // The URL may contain a password, so refer to the server by its setting.
-    let setting = format!("cluster.mail.servers[{nth}]");
+/// Returns the host and port of a server's URL, which may be invalid and may contain a password.
+fn smtp_host(url: &str) -> &str {
+    let rest = url.rsplit_once('@').or_else(|| url.split_once("://")).map_or(url, |(_before, rest)| rest);
+    rest.split(['/', '?']).next().unwrap_or(rest)
+}
+
+fn check_smtp_server(settings: &Settings, server: &MailServer) -> Finding {
+    let host = smtp_host(&server.url);
     let unusable = |reason: &str| {
-        let fix = "check the server's url, user and password, and that the firewall allows its port";
-        Finding::problem(unreachable_status(settings), format!("{setting}: {reason}"), fix)
+        let fix = "check the server's URL, user and password, and that the firewall allows its port";
+        Finding::problem(unreachable_status(settings), format!("{host}: {reason}"), fix)
     };
     let mail = Mail { servers: vec![server.clone()], ..settings.cluster.mail.clone() };
     let checked = request(Box::pin(async {
@@ -167,14 +181,13 @@ fn check_smtp_server(settings: &Settings, nth: usize, server: &MailServer) -> Fi
             Ok(Some(mailer)) => mailer,
             Ok(None) => return Finding::skipped("e-mail is disabled"),
             Err(OpenError::Mail(MailerConfigError::Server { source, .. })) => {
-                let fix = "correct the url; see mail.md";
-                return Finding::failed(format!("{setting}: invalid url: {source}"), fix);
+                return Finding::failed(format!("{host}: invalid URL: {source}"), "correct the URL");
             }
             Err(error) => return explain_setup_error(&error, "cluster.mail"),
         };
         match mailer.check_servers().await.into_iter().find_map(|(_name, result)| result.err()) {
             Some(reason) => unusable(&reason),
-            None => Finding::ok(format!("{setting} accepted the connection")),
+            None => Finding::ok(format!("{host} accepted the connection")),
         }
     }));
     checked.unwrap_or_else(|reason| unusable(&reason))
@@ -185,7 +198,7 @@ fn explain_setup_error(error: &OpenError, section: &str) -> Finding {
     if matches!(error, OpenError::Secret(_)) {
         return Finding::skipped(format!("a secret in {section} is unavailable"));
     }
-    Finding::failed(format_error_chain(error), format!("correct the settings in [{section}]"))
+    Finding::failed(format_error_chain(error), "correct the settings").with_keys(section)
 }
 
 #[cfg(test)]
@@ -225,7 +238,7 @@ mod tests {
         settings.cluster.mail.from = "tickets@example.com".to_owned();
         let server =
             MailServer { url: "smtps://user:hunter2@127.0.0.1:port".to_owned(), ..MailServer::default() };
-        let detail = check_smtp_server(&settings, 0, &server).detail;
-        assert!(detail.contains("invalid url") && !detail.contains("hunter2"), "{detail}");
+        let detail = check_smtp_server(&settings, &server).detail;
+        assert!(detail.starts_with("127.0.0.1:port: invalid URL") && !detail.contains("hunter2"), "{detail}");
     }
 }

@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use marquee_config::Settings;
 use marquee_server::backup::probe_archive;
+use marquee_services::operations::setup::archive::BucketFault;
 use marquee_services::operations::setup::checks::{CheckFinding, CheckStatus, SetupCheck};
 
 use super::report::{Finding, Status};
@@ -14,22 +15,6 @@ use crate::cli::mail::{self, CheckResult};
 
 /// Time limit for a test e-mail or the archive's probe, each of which takes several round trips.
 const EXCHANGE_TIMEOUT: Duration = Duration::from_secs(15);
-/// The phrases of the command line that refer to the configuration file or to the command, and their replacements.
-const FORM_WORDING: &[(&str, &str)] = &[
-    ("cluster.mail.servers[0]", "the SMTP server"),
-    ("cluster.mail.servers", "fallback SMTP server "),
-    ("set from and servers in [cluster.mail]", "fill in the form below"),
-    ("correct the url; see mail.md", "correct the URL"),
-    ("set cluster.mail.dkim, unless your mail server signs", "your mail provider must sign them"),
-    ("the key in cluster.mail.dkim", "the DKIM key"),
-    ("correct cluster.payments.url", "choose another gateway"),
-    ("cluster.payments.url and cluster.payments.api_key", "the secret key and the API URL"),
-    ("set cluster.payments.api_key and cluster.payments.publishable_key to keys", "enter two keys"),
-    ("configure Stripe or gateway = \"none\" in [cluster.payments]", "choose Stripe or no gateway"),
-    ("the settings in [cluster.mail]", "the form below"),
-    ("the settings in [cluster.payments]", "the form below"),
-    ("run this command again", "reload this page"),
-];
 
 /// Runs a check for the setup forms. Blocks.
 #[must_use]
@@ -46,7 +31,7 @@ pub fn run_setup_check(check: SetupCheck, settings: Settings) -> Vec<CheckFindin
             target.process();
             services::check_gateway(&target)
         }
-        SetupCheck::Archive => check_archive(&target),
+        SetupCheck::Archive => return check_archive(&target),
     };
     findings.into_iter().map(for_page).collect()
 }
@@ -80,24 +65,31 @@ fn send_test_email(settings: &Settings, to: String) -> Finding {
     }
 }
 
-fn check_archive(target: &Target) -> Vec<Finding> {
+fn check_archive(target: &Target) -> Vec<CheckFinding> {
     let archive = &target.settings.cluster.archive;
     let findings = services::check_archive(target);
     if archive.location.is_none() || findings.iter().any(|finding| finding.status == Status::Failed) {
-        return findings;
+        return findings.into_iter().map(for_page).collect();
     }
+    let failed = |reason: String, bucket_fault: Option<BucketFault>| {
+        let finding = Finding::failed(reason, "check the archive's location, endpoint and credentials");
+        CheckFinding { bucket_fault, ..for_page(finding) }
+    };
     let probe = Box::pin(probe_archive(archive, archive.session_token.as_ref(), None));
-    let probed = request_within(EXCHANGE_TIMEOUT, probe);
-    vec![match probed.and_then(|result| result.map_err(|error| format_error_chain(&error))) {
-        Ok(()) => Finding::ok("wrote, read and deleted a test object in the archive"),
-        Err(reason) => Finding::failed(reason, "check the archive's location, endpoint and credentials"),
+    vec![match request_within(EXCHANGE_TIMEOUT, probe) {
+        Ok(Ok(())) => for_page(Finding::ok("wrote, read and deleted a test object in the archive")),
+        Ok(Err(error)) => failed(format_error_chain(&error), error.bucket_fault()),
+        Err(timeout) => failed(timeout, archive.bucket().map(|_bucket| BucketFault::Unreachable)),
     }]
 }
 
 /// The text of a result that did not pass includes its fix.
 fn from_mail_check(result: &CheckResult, otherwise: Status) -> Finding {
-    let status = if result.right { Status::Ok } else { otherwise };
-    Finding { status, detail: format!("{}: {}", result.what, result.words), fix: None }
+    let mut finding = Finding::ok(format!("{}: {}", result.what, result.words));
+    if !result.right {
+        finding.status = otherwise;
+    }
+    finding
 }
 
 fn for_page(finding: Finding) -> CheckFinding {
@@ -107,9 +99,5 @@ fn for_page(finding: Finding) -> CheckFinding {
         Status::Warning => CheckStatus::Warning,
         Status::Failed => CheckStatus::Failed,
     };
-    CheckFinding { status, detail: reword(finding.detail), fix: finding.fix.map(reword) }
-}
-
-fn reword(text: String) -> String {
-    FORM_WORDING.iter().fold(text, |text, (phrase, replacement)| text.replace(*phrase, replacement))
+    CheckFinding { status, detail: finding.detail, fix: finding.fix, bucket_fault: None }
 }

@@ -52,8 +52,8 @@ impl RecordChecker {
     pub(super) async fn check_dkim(&self, signer: Option<&Signer>) -> CheckResult {
         let finding = |right, words: String| CheckResult::new("DKIM", right, words);
         let Some(signer) = signer else {
-            let words = "the node does not sign e-mails; set cluster.mail.dkim, unless your mail server signs for \
-             this domain";
+            let words =
+                "no DKIM key is configured, so your mail server must sign the e-mails for this domain";
             return finding(true, words.to_owned());
         };
         let name = signer.record_name();

@@ -139,7 +139,7 @@ impl Scenario {
         let grace_period = assignment(DEAD_AFTER, &format!("{value}ms"));
         let valid = join(self.change_settings(ticket_limit(value)), self.change_settings(grace_period));
         match join(valid, self.change_settings(invalid)).await {
-            ((Ok(()), Ok(())), Err(SettingsError::Invalid(reason))) => {
+            ((Ok(()), Ok(())), Err(SettingsError::Invalid { reason, .. })) => {
                 note!(self.clients.trace, "operator: the settings are {value}; refused {reason}");
                 self.reach("settings-changed");
             }

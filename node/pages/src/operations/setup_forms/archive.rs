@@ -3,7 +3,7 @@
 use marquee_config::{ArchiveSettings, Settings};
 use marquee_services::RequestContext;
 use marquee_services::operations::setup::SettingsChange;
-use marquee_services::operations::setup::archive::{ArchiveInput, bucket_fault, change};
+use marquee_services::operations::setup::archive::{ArchiveInput, change};
 use marquee_services::operations::setup::checks::{self, CheckFinding, SetupCheck};
 use marquee_services::problem::Problem;
 
@@ -41,12 +41,12 @@ pub(super) fn groups(localizer: &Localizer, archive: &ArchiveSettings) -> Vec<Fi
 }
 
 pub(super) async fn check(page_context: &PageContext) -> Result<Vec<CheckFinding>, Problem> {
-    let settings = page_context.app.settings();
-    let mut findings =
-        checks::run(&page_context.context(), SetupCheck::Archive, Settings::clone(&settings)).await?;
+    let settings = Settings::clone(&page_context.app.settings());
+    let mut findings = checks::run(&page_context.context(), SetupCheck::Archive, settings).await?;
     for finding in &mut findings {
-        if let Some((_pointer, fault)) = bucket_fault(&settings.cluster.archive, finding) {
-            finding.detail = Localizer::new(page_context).translate_error(fault);
+        if let Some(fault) = finding.bucket_fault {
+            let (_pointer, error) = fault.field_error();
+            finding.detail = Localizer::new(page_context).translate_error(error);
             finding.fix = None;
         }
     }

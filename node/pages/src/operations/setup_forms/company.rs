@@ -110,15 +110,17 @@ pub(super) fn check(page_context: &PageContext) -> Vec<CheckFinding> {
     let labels = unfinished_labels(&localizer, seller);
     if labels.is_empty() {
         let detail = localizer.t("launch-legal-complete");
-        return vec![CheckFinding { status: CheckStatus::Passed, detail, fix: None }];
+        return vec![CheckFinding { status: CheckStatus::Passed, detail, fix: None, bucket_fault: None }];
     }
     let detail = format!("{} {}", localizer.t("launch-legal-text"), labels.join(", "));
-    let mut findings = vec![CheckFinding { status: CheckStatus::Warning, detail, fix: None }];
+    let mut findings =
+        vec![CheckFinding { status: CheckStatus::Warning, detail, fix: None, bucket_fault: None }];
     for page in unfinished_pages(seller).iter().filter(|page| !page.placeholders.is_empty()) {
         findings.push(CheckFinding {
             status: CheckStatus::Warning,
             detail: localizer.with("launch-legal-placeholders", "page", &page_label(&localizer, page)),
             fix: Some(page.placeholders.join(" · ")),
+            bucket_fault: None,
         });
     }
     findings

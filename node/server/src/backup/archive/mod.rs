@@ -40,6 +40,7 @@ mod store;
 mod supervisor;
 
 use marquee_config::SecretError;
+use marquee_services::operations::setup::archive::BucketFault;
 
 pub(crate) use self::node_archiver::is_archived_here;
 pub use self::probe::probe_archive;
@@ -63,6 +64,14 @@ pub enum ArchiveError {
     /// A request to the store failed.
     #[error("cannot access the archive: {0}")]
     Store(String),
+    /// A request to the bucket failed for a common reason.
+    #[error("cannot access the archive: {why}")]
+    Bucket {
+        /// The kind of failure.
+        fault: BucketFault,
+        /// The S3 client's message.
+        why: String,
+    },
     /// An object is missing, corrupt or cannot be decrypted.
     #[error("archive object {name}: {why}")]
     Damaged {
@@ -83,6 +92,12 @@ pub enum ArchiveError {
 }
 
 impl ArchiveError {
+    /// Returns the reason for a failed request to the bucket, if it is a common one.
+    #[must_use]
+    pub const fn bucket_fault(&self) -> Option<BucketFault> {
+        if let Self::Bucket { fault, .. } = self { Some(*fault) } else { None }
+    }
+
     fn damaged(name: &str, why: impl std::fmt::Display) -> Self {
         Self::Damaged { name: name.to_owned(), why: why.to_string() }
     }

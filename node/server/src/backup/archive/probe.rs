@@ -12,7 +12,7 @@ use crate::generated_files::NodeUser;
 const PROBE_NAME: &str = "probe";
 const PROBE_TIMEOUT: Duration = Duration::from_secs(30);
 
-/// Lists and decrypts the archive's headers, and writes, reads and deletes an object. `user` is the node's, if root runs
+/// Writes, reads and deletes an object, and lists and decrypts the archive's headers. `user` is the node's, if root runs
 /// the command.
 pub async fn probe_archive(
     settings: &ArchiveSettings,
@@ -30,10 +30,11 @@ pub async fn probe_archive(
     }
     let store = ArchiveStore::open(settings, session_token)?;
     let probe = async {
-        History::list(&store).await?;
+        // The write comes first, because the S3 client does not classify the errors of a listing.
         store.put(PROBE_NAME.to_owned(), ()).await?;
         store.get::<()>(PROBE_NAME.to_owned()).await?;
-        store.delete(PROBE_NAME.to_owned()).await
+        store.delete(PROBE_NAME.to_owned()).await?;
+        History::list(&store).await.map(drop)
     };
     let late = |_elapsed| {
         Err(ArchiveError::Store(format!("no response within {} seconds", PROBE_TIMEOUT.as_secs())))

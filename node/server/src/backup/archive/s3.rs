@@ -1,18 +1,20 @@
 //! An S3 client that uses the node's own HTTP stack and cryptography.
 
+use std::error::Error as _;
 use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
 use data_encoding::BASE64;
 use http_body_util::{BodyExt, Full, Limited};
-use hyper::Method;
 use hyper::header::HeaderValue;
+use hyper::{Method, StatusCode};
 use hyper_rustls::HttpsConnector;
 use hyper_util::client::legacy::Client;
 use hyper_util::client::legacy::connect::HttpConnector as TcpConnector;
 use hyper_util::rt::TokioExecutor;
 use marquee_config::{ArchiveSettings, SecretSource};
+use marquee_services::operations::setup::archive::BucketFault;
 use md5::{Digest as _, Md5};
 use object_store::aws::{AmazonS3, AmazonS3Builder, AwsAuthorizer, AwsCredential};
 use object_store::client::{
@@ -73,6 +75,27 @@ pub(super) fn open_bucket(
     builder.build().map_err(|error| ArchiveError::Settings(error.to_string()))
 }
 
+/// Returns the reason for a failed request, if it is a common one.
+pub(super) fn classify_error(error: &object_store::Error) -> Option<BucketFault> {
+    use object_store::Error::{NotFound, PermissionDenied, Unauthenticated};
+
+    let causes = || std::iter::successors(error.source(), |&cause| cause.source());
+    if matches!(error, PermissionDenied { .. } | Unauthenticated { .. }) {
+        Some(BucketFault::AccessDenied)
+    } else if matches!(error, NotFound { .. }) {
+        Some(BucketFault::NotFound)
+    } else if causes().any(|cause| cause.is::<WrongRegion>()) {
+        Some(BucketFault::WrongRegion)
+    } else {
+        causes().any(|cause| cause.is::<HttpError>()).then_some(BucketFault::Unreachable)
+    }
+}
+
+/// `object_store` has no error of its own for this.
+#[derive(Debug, thiserror::Error)]
+#[error("the bucket is in the region {0}")]
+struct WrongRegion(String);
+
 #[derive(Debug)]
 struct RequestSigner {
     credential: AwsCredential,
@@ -130,6 +153,13 @@ impl HyperService {
         let response = self.client.request(request).await;
         let (head, body) =
             response.map_err(|error| HttpError::new(HttpErrorKind::Request, error))?.into_parts();
+        if matches!(head.status, StatusCode::MOVED_PERMANENTLY | StatusCode::BAD_REQUEST)
+            && let Some(region) =
+                head.headers.get("x-amz-bucket-region").and_then(|value| value.to_str().ok())
+            && region != self.signer.region
+        {
+            return Err(HttpError::new(HttpErrorKind::Unknown, WrongRegion(region.to_owned())));
+        }
         let body = Limited::new(body, OBJECT_BYTES_MAX).collect().await;
         let body: Bytes =
             body.map_err(|error| HttpError::new_boxed(HttpErrorKind::Interrupted, error))?.to_bytes();
@@ -230,6 +260,27 @@ mod tests {
             signature.contains("content-md5;") && signature.contains(";x-amz-security-token"),
             "{signature}"
         );
+    }
+
+    #[tokio::test]
+    async fn a_rejected_upload_is_classified_by_its_response() {
+        for (status, region, fault) in [
+            (StatusCode::FORBIDDEN, "us-east-1", Some(BucketFault::AccessDenied)),
+            (StatusCode::NOT_FOUND, "us-east-1", Some(BucketFault::NotFound)),
+            (StatusCode::MOVED_PERMANENTLY, "eu-central-1", Some(BucketFault::WrongRegion)),
+            (StatusCode::BAD_REQUEST, "eu-central-1", Some(BucketFault::WrongRegion)),
+            (StatusCode::BAD_REQUEST, "us-east-1", None),
+        ] {
+            let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+            let bucket = open_with_token(&listener, "temporary").unwrap();
+            let router: axum::Router = axum::Router::new().fallback(move |_body: Bytes| {
+                std::future::ready((status, [("x-amz-bucket-region", region)]))
+            });
+            tokio::spawn(async move { axum::serve(listener, router).await });
+
+            let error = bucket.put(&Path::from("object"), b"abc".to_vec().into()).await.unwrap_err();
+            assert_eq!(classify_error(&error), fault, "{error}");
+        }
     }
 
     #[tokio::test]

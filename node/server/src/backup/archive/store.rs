@@ -87,7 +87,7 @@ impl ArchiveStore {
                 on_disk(root.join(name), move |path| directory::write(path, &encoded)).await
             }
             Location::Bucket(bucket) => {
-                bucket.put(&Path::from(name), encoded.into()).await.map(drop).map_err(store_error)
+                bucket.put(&Path::from(name), encoded.into()).await.map(drop).map_err(bucket_error)
             }
         }
     }
@@ -108,7 +108,7 @@ impl ArchiveStore {
             Location::Bucket(bucket) => match bucket.get(&Path::from(name.as_str())).await {
                 Ok(object) => Some(object.bytes().await.map_err(store_error)?),
                 Err(object_store::Error::NotFound { .. }) => None,
-                Err(error) => return Err(store_error(error)),
+                Err(error) => return Err(bucket_error(error)),
             },
         };
         let Some(bytes) = bytes else { return Ok(None) };
@@ -163,7 +163,7 @@ impl ArchiveStore {
             }
             Location::Bucket(bucket) => match bucket.delete(&Path::from(name)).await {
                 Ok(()) | Err(object_store::Error::NotFound { .. }) => Ok(()),
-                Err(error) => Err(store_error(error)),
+                Err(error) => Err(bucket_error(error)),
             },
         }
     }
@@ -184,6 +184,13 @@ async fn on_disk<T: Send + 'static>(
 ) -> Result<T, ArchiveError> {
     let work = move || work(&path).map_err(|error| store_error(format!("{}: {error}", path.display())));
     tokio::task::spawn_blocking(work).await.map_err(store_error)?
+}
+
+fn bucket_error(error: object_store::Error) -> ArchiveError {
+    match s3::classify_error(&error) {
+        Some(fault) => ArchiveError::Bucket { fault, why: error.to_string() },
+        None => store_error(error),
+    }
 }
 
 fn store_error(error: impl Display) -> ArchiveError {

@@ -6,19 +6,38 @@ use data_encoding::HEXLOWER;
 use marquee_config::{ArchiveSettings, Settings};
 use marquee_state::keys::random_bytes;
 
-use super::checks::{self, CheckFinding, CheckStatus, SetupCheck};
+use super::checks::{self, CheckStatus, SetupCheck};
 use super::{SettingsChange, missing_secret, require_text};
 use crate::{Problem, RequestContext};
 
 const SECRET_KEY: &str = "cluster.archive.secret_access_key";
 const SESSION_TOKEN_KEY: &str = "cluster.archive.session_token";
-/// Parts of the S3 client's errors, each with the field that is at fault and its error. The first match applies.
-const BUCKET_FAULTS: [(&[&str], &str, &str); 4] = [
-    (&["AuthorizationHeaderMalformed", "Received redirect"], "/region", "must be the bucket's region"),
-    (&["status code: 401", "status code: 403"], "/access_key_id", "must be a key with access to the bucket"),
-    (&["status code: 404"], "/location", "must be an existing bucket"),
-    (&["HTTP error: ", "no response within"], "/endpoint", "must be a reachable S3 server"),
-];
+
+/// A common reason why a request to a bucket fails.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum BucketFault {
+    /// The bucket is in another region.
+    WrongRegion,
+    /// The server rejected the access key, or the key lacks a permission.
+    AccessDenied,
+    /// The server has no such bucket.
+    NotFound,
+    /// The server did not respond.
+    Unreachable,
+}
+
+impl BucketFault {
+    /// Returns the pointer and the error of the field to correct.
+    #[must_use]
+    pub const fn field_error(self) -> (&'static str, &'static str) {
+        match self {
+            Self::WrongRegion => ("/region", "must be the bucket's region"),
+            Self::AccessDenied => ("/access_key_id", "must be a key with access to the bucket"),
+            Self::NotFound => ("/location", "must be an existing bucket"),
+            Self::Unreachable => ("/endpoint", "must be a reachable S3 server"),
+        }
+    }
+}
 
 /// The input of the archive form. All fields but the first apply only to a bucket.
 #[derive(Default)]
@@ -80,28 +99,14 @@ pub fn change(current: &ArchiveSettings, input: &ArchiveInput) -> Result<Setting
     Ok(change)
 }
 
-/// Returns the pointer and the error of the field that explains a bucket's failed check, if the cause is a common one.
-#[must_use]
-pub fn bucket_fault(
-    archive: &ArchiveSettings,
-    finding: &CheckFinding,
-) -> Option<(&'static str, &'static str)> {
-    archive.bucket()?;
-    let (_parts, pointer, fault) = BUCKET_FAULTS
-        .into_iter()
-        .find(|(parts, _pointer, _fault)| parts.iter().any(|part| finding.detail.contains(*part)))?;
-    Some((pointer, fault))
-}
-
 /// Tests an archive before the nodes write to it. It may be unreachable, or belong to another installation.
 pub(super) async fn require_working(context: &RequestContext, planned: Settings) -> Result<(), Problem> {
-    let archive = planned.cluster.archive.clone();
     let findings = checks::run(context, SetupCheck::Archive, planned).await?;
     let Some(failure) = findings.iter().find(|finding| finding.status == CheckStatus::Failed) else {
         return Ok(());
     };
     tracing::info!(reason = %failure.detail, "not saving the archive's settings: its check failed");
-    Err(match bucket_fault(&archive, failure) {
+    Err(match failure.bucket_fault.map(BucketFault::field_error) {
         Some((pointer, fault)) => Problem::invalid(pointer, fault),
         None => Problem::invalid("/location", &format!("failed its check: {}", failure.detail)),
     })

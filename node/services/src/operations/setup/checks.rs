@@ -4,6 +4,7 @@
 use marquee_config::Settings;
 use marquee_state::accounts::Role;
 
+use super::archive::BucketFault;
 use crate::{Problem, RequestContext};
 
 /// Runs a check against these settings. It blocks, and enforces its own timeouts.
@@ -46,6 +47,8 @@ pub struct CheckFinding {
     pub detail: String,
     /// Instructions for the operator, unless `detail` includes them.
     pub fix: Option<String>,
+    /// The cause of a failed check of a bucket, if it is a common one.
+    pub bucket_fault: Option<BucketFault>,
 }
 
 /// Runs a check. A node without a [`SetupChecker`] has no findings.

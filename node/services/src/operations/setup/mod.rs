@@ -110,7 +110,8 @@ pub async fn apply(context: &RequestContext, change: &SettingsChange) -> Result<
     }
     let store = require_store(context)?;
     let set = change.values()?;
-    let changed = store.change(context.replica(), &set, &change.unset, false).await?;
+    let changed =
+        store.change(context.replica(), &set, &change.unset, false).await.map_err(rejections::to_problem)?;
     note_change(None, format!("version {}: {}", store.version(), changed.join(", ")));
     Ok(())
 }
