@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use marquee_config::Settings;
 use marquee_server::backup::probe_archive;
+use marquee_services::operations::setup::archive::BucketFault;
 use marquee_services::operations::setup::checks::{CheckFinding, CheckStatus, SetupCheck};
 
 use super::report::{Finding, Status};
@@ -23,13 +24,14 @@ pub fn run_setup_check(check: SetupCheck, settings: Settings) -> Vec<CheckFindin
     target.unit.get_or_init(|| None);
     let findings = match check {
         SetupCheck::Email => check_email(&target),
+        SetupCheck::SmtpServers => services::check_mail(&target),
         SetupCheck::TestEmail(to) => vec![send_test_email(&target.settings, to)],
         SetupCheck::Payments => {
             // The gateway's check uses the node's report, but does not request it.
             target.process();
             services::check_gateway(&target)
         }
-        SetupCheck::Archive => check_archive(&target),
+        SetupCheck::Archive => return check_archive(&target),
     };
     findings.into_iter().map(for_page).collect()
 }
@@ -63,24 +65,31 @@ fn send_test_email(settings: &Settings, to: String) -> Finding {
     }
 }
 
-fn check_archive(target: &Target) -> Vec<Finding> {
+fn check_archive(target: &Target) -> Vec<CheckFinding> {
     let archive = &target.settings.cluster.archive;
     let findings = services::check_archive(target);
     if archive.location.is_none() || findings.iter().any(|finding| finding.status == Status::Failed) {
-        return findings;
+        return findings.into_iter().map(for_page).collect();
     }
+    let failed = |reason: String, bucket_fault: Option<BucketFault>| {
+        let finding = Finding::failed(reason, "check the archive's location, endpoint and credentials");
+        CheckFinding { bucket_fault, ..for_page(finding) }
+    };
     let probe = Box::pin(probe_archive(archive, archive.session_token.as_ref(), None));
-    let probed = request_within(EXCHANGE_TIMEOUT, probe);
-    vec![match probed.and_then(|result| result.map_err(|error| format_error_chain(&error))) {
-        Ok(()) => Finding::ok("wrote, read and deleted a test object in the archive"),
-        Err(reason) => Finding::failed(reason, "check the archive's location, endpoint and credentials"),
+    vec![match request_within(EXCHANGE_TIMEOUT, probe) {
+        Ok(Ok(())) => for_page(Finding::ok("wrote, read and deleted a test object in the archive")),
+        Ok(Err(error)) => failed(format_error_chain(&error), error.bucket_fault()),
+        Err(timeout) => failed(timeout, archive.bucket().map(|_bucket| BucketFault::Unreachable)),
     }]
 }
 
 /// The text of a result that did not pass includes its fix.
 fn from_mail_check(result: &CheckResult, otherwise: Status) -> Finding {
-    let status = if result.right { Status::Ok } else { otherwise };
-    Finding { status, detail: format!("{}: {}", result.what, result.words), fix: None }
+    let mut finding = Finding::ok(format!("{}: {}", result.what, result.words));
+    if !result.right {
+        finding.status = otherwise;
+    }
+    finding
 }
 
 fn for_page(finding: Finding) -> CheckFinding {
@@ -90,5 +99,5 @@ fn for_page(finding: Finding) -> CheckFinding {
         Status::Warning => CheckStatus::Warning,
         Status::Failed => CheckStatus::Failed,
     };
-    CheckFinding { status, detail: finding.detail, fix: finding.fix }
+    CheckFinding { status, detail: finding.detail, fix: finding.fix, bucket_fault: None }
 }

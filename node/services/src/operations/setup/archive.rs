@@ -13,6 +13,32 @@ use crate::{Problem, RequestContext};
 const SECRET_KEY: &str = "cluster.archive.secret_access_key";
 const SESSION_TOKEN_KEY: &str = "cluster.archive.session_token";
 
+/// A common reason why a request to a bucket fails.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum BucketFault {
+    /// The bucket is in another region.
+    WrongRegion,
+    /// The server rejected the access key, or the key lacks a permission.
+    AccessDenied,
+    /// The server has no such bucket.
+    NotFound,
+    /// The server did not respond.
+    Unreachable,
+}
+
+impl BucketFault {
+    /// Returns the pointer and the error of the field to correct.
+    #[must_use]
+    pub const fn field_error(self) -> (&'static str, &'static str) {
+        match self {
+            Self::WrongRegion => ("/region", "must be the bucket's region"),
+            Self::AccessDenied => ("/access_key_id", "must be a key with access to the bucket"),
+            Self::NotFound => ("/location", "must be an existing bucket"),
+            Self::Unreachable => ("/endpoint", "must be a reachable S3 server"),
+        }
+    }
+}
+
 /// The input of the archive form. All fields but the first apply only to a bucket.
 #[derive(Default)]
 pub struct ArchiveInput {
@@ -76,8 +102,12 @@ pub fn change(current: &ArchiveSettings, input: &ArchiveInput) -> Result<Setting
 /// Tests an archive before the nodes write to it. It may be unreachable, or belong to another installation.
 pub(super) async fn require_working(context: &RequestContext, planned: Settings) -> Result<(), Problem> {
     let findings = checks::run(context, SetupCheck::Archive, planned).await?;
-    match findings.iter().find(|finding| finding.status == CheckStatus::Failed) {
-        Some(failure) => Err(Problem::invalid("/location", &format!("failed its check: {}", failure.detail))),
-        None => Ok(()),
-    }
+    let Some(failure) = findings.iter().find(|finding| finding.status == CheckStatus::Failed) else {
+        return Ok(());
+    };
+    tracing::info!(reason = %failure.detail, "not saving the archive's settings: its check failed");
+    Err(match failure.bucket_fault.map(BucketFault::field_error) {
+        Some((pointer, fault)) => Problem::invalid(pointer, fault),
+        None => Problem::invalid("/location", &format!("failed its check: {}", failure.detail)),
+    })
 }

@@ -4,6 +4,7 @@
 use marquee_config::Settings;
 use marquee_state::accounts::Role;
 
+use super::archive::BucketFault;
 use crate::{Problem, RequestContext};
 
 /// Runs a check against these settings. It blocks, and enforces its own timeouts.
@@ -14,6 +15,8 @@ pub type SetupChecker = fn(SetupCheck, Settings) -> Vec<CheckFinding>;
 pub enum SetupCheck {
     /// Connects to each SMTP server, and looks up the sender's DNS records.
     Email,
+    /// Only connects and authenticates to each SMTP server.
+    SmtpServers,
     /// Sends a test e-mail to this e-mail address.
     TestEmail(String),
     /// Tests the gateway's API key.
@@ -44,6 +47,8 @@ pub struct CheckFinding {
     pub detail: String,
     /// Instructions for the operator, unless `detail` includes them.
     pub fix: Option<String>,
+    /// The cause of a failed check of a bucket, if it is a common one.
+    pub bucket_fault: Option<BucketFault>,
 }
 
 /// Runs a check. A node without a [`SetupChecker`] has no findings.
