@@ -6,11 +6,13 @@ use marquee_http::routes;
 use marquee_http::routing::{AccessRule, RouteFlag};
 use marquee_ledger::{AccountId, OrganizationId};
 use marquee_state::accounts::Role;
+use marquee_state::catalog::command::{Action, CreatedEntity};
 use serde_json::{Value, json};
 
 use crate::back_office::organizer_browser;
-use crate::catalog::editing::venue_body;
-use crate::fixtures::sales_fixture::{HoldTerms, ORGANIZER, STRANGER, SalesFixture};
+use crate::fixtures::sales_fixture::{
+    HoldTerms, ORGANIZER, STRANGER, SalesFixture, create_in_catalog, venue_facts,
+};
 use crate::fixtures::test_node::{TestResponse, build_request};
 use crate::web::pages::body_text;
 
@@ -132,9 +134,9 @@ async fn a_website_key_has_the_limits_of_guests_and_of_its_venues() {
     assert_eq!(post_for(&show, &key, "203.0.113.9", &holds, &places).await.status, 201);
 
     let organizer = show.bearer(ORGANIZER, &[Role::Organizer]);
-    let form = venue_body("Paramount", "Oakland", "94612");
-    let other = show.post("/v1/venues", &[("authorization", organizer.as_str())], &form).await.json();
-    let elsewhere = create_key(&show, ORGANIZER, &[other["id"].as_str().unwrap()]).await;
+    let action = Action::CreateVenue { number: None, key: None, facts: venue_facts("Paramount") };
+    let CreatedEntity::Venue(other) = create_in_catalog(&show.house, action).await else { panic!() };
+    let elsewhere = create_key(&show, ORGANIZER, &[other.to_string().as_str()]).await;
     post_for(&show, &elsewhere, "203.0.113.11", &holds, &places).await.assert_problem(403, "forbidden");
     let lookup = show.performance_path("promo-codes/SPRING");
     show.get(&lookup, &[("authorization", elsewhere.as_str())]).await.assert_problem(403, "forbidden");
