@@ -161,6 +161,7 @@ async fn auth_middleware(
     if let Err(refused) = authorize(&app, route, &mut parts).await {
         if let Some(caller) = parts.extensions.get::<PageCaller>()
             && !parts.method.is_safe()
+            && route.body == BodyLimit::Small
         {
             // For a form post, report a CSRF error in preference to the permission error. A CSRF mismatch
             // shows that the session ended after the form was loaded, which is more useful to the visitor.

@@ -142,9 +142,8 @@ async fn a_website_key_has_the_limits_of_guests_and_of_its_venues() {
     show.get(&lookup, &[("authorization", elsewhere.as_str())]).await.assert_problem(403, "forbidden");
 
     let path = show.performance_path("waiting-room");
-    let room = show
-        .send("PUT", &path, &[("authorization", organizer.as_str())], &json!({"admissions_per_minute": 60}))
-        .await;
+    let form = json!({"admissions_per_minute": 60, "require_account": false});
+    let room = show.send("PUT", &path, &[("authorization", organizer.as_str())], &form).await;
     assert!(room.status.is_success(), "{room:?}");
     post_for(&show, &key, "203.0.113.10", &holds, &places).await.assert_problem(429, "waiting-room");
 

@@ -36,6 +36,7 @@ const SCHEMA_EXCEPTIONS: &[(&str, &str)] = &[
     ("sort", "a distance needs an origin"),
     ("radius_km", "a distance needs an origin"),
     ("zip", "the postal code must be valid in some country"),
+    ("PaymentWish/return_url", "needs a Website key that allows its origin"),
     ("HoldForm/seats", "seats must be distinct"),
     ("Purchase/seats", "seats must be distinct"),
     ("x-order-token", "an invalid token is treated as absent"),
