@@ -321,7 +321,9 @@ async fn unauthenticated_uploads_are_rejected_before_the_body_arrives() {
         connection.write_all(head.as_bytes()).await.unwrap();
         let mut answer = [0; 12];
         connection.read_exact(&mut answer).await.unwrap();
-        assert_eq!(&answer, b"HTTP/1.1 401", "{path}");
+        // A page leads to the sign-in.
+        let expected = if route.is_api() { b"HTTP/1.1 401" } else { b"HTTP/1.1 303" };
+        assert_eq!(&answer, expected, "{path}");
     }
     house.close().await;
 }
