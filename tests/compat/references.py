@@ -15,7 +15,8 @@ from promises import REQUIRES
 def describe_program(program: Path, *subcommand: str) -> dict[str, str]:
     text = subprocess.check_output([program, *subcommand, "--help"], env={"COLUMNS": "10000"}, text=True)
     shapes = describe_help(" ".join([program.name, *subcommand]), text)
-    for name in re.findall(r"^  (\S+)", text.partition("\nCommands:\n")[2].partition("\n\n")[0], re.MULTILINE):
+    lists = re.findall(r"^(?:Commands|Inspect|Change|Recover):\n((?:  .*\n)+)", text, re.MULTILINE)
+    for name in re.findall(r"^  (\S+)", "".join(lists), re.MULTILINE):
         if name != "help":
             shapes |= describe_program(program, *subcommand, name)
     return shapes
