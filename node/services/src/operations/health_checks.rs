@@ -75,7 +75,7 @@ pub(super) fn classify(code: &str) -> (&'static str, &'static str) {
         "restore-unconfirmed" => (WARNING, "advice-confirm-restore"),
         "node-drained" => (NOTICE, "advice-rejoin"),
         "alerts-off" => (NOTICE, "advice-alerts"),
-        "second-factor-missing" => (WARNING, "advice-second-factor"),
+        "second-factor-missing" => (NOTICE, "advice-second-factor"),
         "recovery-file-outdated" => (WARNING, "advice-recovery-file"),
         "backup-old" | "backup-none" => (NOTICE, "advice-backup"),
         "two-voters" | "single-replica" => (NOTICE, "advice-add-node"),

@@ -42,7 +42,7 @@ pub async fn operators_without_second_factor(context: &NodeContext) -> Result<Ve
     find_operators(context, UnprotectedOperatorsQuery).await.map(Vec::from_iter)
 }
 
-/// Reports those operators on a live installation. Only the directory's leader does, so that the warning appears once.
+/// Reports those operators on a live installation. Only the directory's leader does, so that the notice appears once.
 pub(super) async fn report_missing_second_factors(services: &dyn NodeServices) {
     let context = services.replica().context();
     let mut count = 0;

@@ -260,8 +260,9 @@ async fn live_installation_reports_operators_without_a_second_factor() {
     let cluster = open_cluster().await;
     let change = json!({"set": {"cluster.payments.gateway": "none"}});
     assert_eq!(cluster.send(1, "PUT", PATH, &change).await.status, 200);
+    // Unlike a finding, a notice does not stall a procedure that waits for a healthy cluster.
     wait_for_response(&cluster, "/v1/cluster", |status| {
-        status["findings"].to_string().contains("second-factor-missing")
+        status["notices"].to_string().contains("second-factor-missing")
     })
     .await;
     cluster.stop_all().await;

@@ -142,7 +142,10 @@ impl ProblemTracker {
 pub(super) fn is_announced(finding: &HealthFinding) -> bool {
     finding.severity != NOTICE
         || is_backup_finding(&finding.code)
-        || matches!(finding.code.as_str(), "disk-filling" | "node-replaced" | NOT_OPEN | SWITCHED_OFF)
+        || matches!(
+            finding.code.as_str(),
+            "disk-filling" | "node-replaced" | "second-factor-missing" | NOT_OPEN | SWITCHED_OFF
+        )
 }
 
 impl ProblemKey {
